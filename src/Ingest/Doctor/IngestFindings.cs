@@ -24,7 +24,7 @@ static class IngestFindings
                 "cannot read traffic rules and dead letters, although PostgreSQL responds",
                 "check the load on PostgreSQL, and run pipeline migrate if the schema is not up to date"
             );
-        foreach (var (address, error) in health.Engines.Select(e => (e.Address.OriginalString, e.LastError)))
+        foreach (var (address, error) in (health.Engines ?? []).Select(e => (e.Address.OriginalString, e.LastError)))
             if (error is not null && !deadAddresses.Any(dead => InstanceFindings.IsSameAddress(dead, address)))
                 yield return new Finding(
                     Host,
@@ -33,7 +33,7 @@ static class IngestFindings
                     Cause.EngineDown,
                     address
                 );
-        foreach (var flood in health.Floods)
+        foreach (var flood in health.Floods ?? [])
             yield return new Finding(
                 Host,
                 $"tenant {flood.Tenant} is causing a flood of dead letters: {flood.DeadLetters} of {flood.Records} records",

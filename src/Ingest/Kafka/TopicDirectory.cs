@@ -31,7 +31,7 @@ sealed class TopicDirectory(KafkaOptions kafka, InstanceStore instances, NpgsqlD
 
     async Task<List<TopicUse>> ReadAsync(CancellationToken cancellationToken)
     {
-        var topics = (await instances.ListAsync(cancellationToken)).SelectMany(i => i.Heartbeat.Topics).ToList();
+        var topics = (await instances.ListAsync(cancellationToken)).SelectMany(i => i.Heartbeat.Topics ?? []).ToList();
         if (topics.Exists(topic => topic.Holds == TopicUse.Events))
             return topics;
         // Stopped processors have no heartbeat, but their topics' backlog still grows.

@@ -118,8 +118,8 @@ static class ProcessorFindings
             Host,
             $"{consumer} is retrying on {partitions} partitions: {first.LastError}",
             "fix the cause; the records wait in Kafka until then",
-            first.Failures.Dependency is null ? Cause.ConsumerFailing : Cause.ServerFailing,
-            first.Failures.Dependency ?? consumer
+            first.Failures?.Dependency is null ? Cause.ConsumerFailing : Cause.ServerFailing,
+            first.Failures?.Dependency ?? consumer
         );
 
     /// <summary>The command that resumes a stopped partition, chosen by the code at the end of its error.</summary>

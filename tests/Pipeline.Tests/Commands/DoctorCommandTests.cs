@@ -142,11 +142,11 @@ public sealed class DoctorCommandTests
         await using var hosts = builder.Build();
         hosts.MapGet("/health", () => Results.Text(
                 """
-                {"status":"healthy","in_flight_bytes":0,"floods":[],"dependencies":{"postgres":{"healthy":true}},
+                {"status":"healthy","in_flight_bytes":0,"dependencies":{"postgres":{"healthy":true}},
                 "engines":[{"address":"a","last_error":"refused"},{"address":"b","last_error":null}],
                 "breakers":{"influxdb":{"state":"open","last_error":"401 Unauthorized"},"kafka":{"state":"closed"},
                 "postgres":{"state":"open","last_error":"28P01: wrong password"}},
-                "roads":{"events-influx":[{"state":"running"},{"state":"waiting","last_error":"disk full","failures":{}}],
+                "roads":{"events-influx":[{"state":"running"},{"state":"waiting","last_error":"disk full"}],
                 "events-postgres":[{"state":"waiting","last_error":"timeout","failures":{"dependency":"postgres"}}]}}
                 """
             ));
@@ -182,7 +182,7 @@ public sealed class DoctorCommandTests
         builder.Logging.ClearProviders();
         await using var hosts = builder.Build();
         var health = $$$"""
-            {"status":"unhealthy","in_flight_bytes":0,"floods":[],"engines":[],"roads":{"events-postgres":[
+            {"status":"unhealthy","in_flight_bytes":0,"roads":{"events-postgres":[
             {"state":"stopped","topic":"events","partition":3,"last_error":"Any text. ({{{code}}})"}]}}
             """;
         hosts.MapGet("/health", () => Results.Text(health));
@@ -200,9 +200,7 @@ public sealed class DoctorCommandTests
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
         await using var hosts = builder.Build();
-        hosts.MapGet("/health", () =>
-            Results.Text("""{"status":"healthy","in_flight_bytes":0,"floods":[],"engines":[],"roads":{}}""")
-        );
+        hosts.MapGet("/health", () => Results.Text("""{"status":"healthy","in_flight_bytes":0,"roads":{}}"""));
         hosts.MapGet("/health/servers", () => Results.Text(
                 """
                 {"servers":[

@@ -45,6 +45,6 @@ export function isNearlyComplete(reasons: Schema<'IncompleteReason'>[]): boolean
 
 export function describeReason({ code, detail }: Schema<'IncompleteReason'>): string {
   // For an operator, the text can include why an undo failed.
-  const hasCause = code === 'undo_in_progress' && canOperate();
+  const hasCause = code === 'undo_in_progress' && canOperate() && detail.includes('The last attempt failed');
   return (!hasCause && REASONS[code]) || codeText('incomplete', code) || detail;
 }

@@ -54,7 +54,7 @@ interface ErrorProps {
 
 export function ErrorText({ error, reword = apiText }: ErrorProps): ComponentChildren {
   if (!(error instanceof ApiError && error.path)) return error?.message;
-  const text = /\/api\/v1\/(sources|imports|pay)\b/.test(error.path) ? reword(error.message) : undefined;
+  const text = /\/api\/v1\/(sources|label-sources|imports|pay)\b/.test(error.path) ? reword(error.message) : undefined;
   return <ErrorDetail code={error.code} detail={error.message} text={text} />;
 }
 

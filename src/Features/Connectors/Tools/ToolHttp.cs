@@ -87,8 +87,19 @@ sealed class ToolHttp(ToolKind tool, Uri address, string token, TimeProvider clo
     ) => RetryAsync(new Call(method, Resolve(url), body, Authorize, null), cancellationToken);
 
     /// <summary>Posts for an <see cref="Authorizer"/>. If it fails, the request that needed the token is retried.</summary>
-    public Task<ToolResponse> LogInAsync(string url, object body, CancellationToken cancellationToken) =>
-        AttemptAsync(new Call(HttpMethod.Post, Resolve(url), body, null, null), cancellationToken);
+    public async Task<ToolResponse> LogInAsync(string url, object body, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await AttemptAsync(new Call(HttpMethod.Post, Resolve(url), body, null, null), cancellationToken);
+        }
+        catch (ToolException e)
+            when (e is { Code: ToolException.Unreachable or ToolException.Failed, RetryAfter: null })
+        {
+            // A smaller page wouldn't help, so this is retried even for a request that fails fast.
+            throw new ToolException(e.Code, e.Message, TimeSpan.Zero);
+        }
+    }
 
     /// <param name="read">
     /// Reads the body of a successful response and must limit its size. It is called again if the connection breaks.

@@ -1,0 +1,1 @@
+export{t as Chart}from"./Chart-Blh3Y9kc.js";
