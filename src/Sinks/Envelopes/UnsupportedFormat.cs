@@ -70,7 +70,8 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
         if (SchemaRegistryFrame.IsCompressedGlue(envelope.Content))
             return CompressedGlue;
         // For malformed JSON, the parser's error is more helpful.
-        return IsText(text) || text is [(byte)'{' or (byte)'[', (byte)'"', ..] ? null : Binary;
+        var startsLikeJson = text is [(byte)'{' or (byte)'[', ..] && (text is [_, (byte)'"', ..] || Utf8.IsValid(text));
+        return startsLikeJson || IsText(text) ? null : Binary;
     }
 
     static UnsupportedFormat? DetectObject(JsonMembers members)

@@ -302,7 +302,7 @@ public sealed class ScheduledRunsTests
             foreach (var day in days)
                 await ExecuteAsync(
                     store,
-                    $"INSERT INTO rev_1.activity_days (day, tenant, project_id, user_id, annotations, {zeros}) SELECT '2026-11-{day:00} 00:00Z', 'default', '{project}', '{user}', {annotations}{string.Concat(zeros.Split(',').Select(_ => ", 0"))}"
+                    $"INSERT INTO rev_1.activity_days (tool_sums, efficiency_sums, day, tenant, project_id, user_id, annotations, {zeros}) SELECT '', '', '2026-11-{day:00} 00:00Z', 'default', '{project}', '{user}', {annotations}{string.Concat(zeros.Split(',').Select(_ => ", 0"))}"
                 );
         }
         await AddAsync("p", "anna", 5, 10, 11, 12);

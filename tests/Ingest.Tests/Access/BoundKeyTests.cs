@@ -207,8 +207,8 @@ public sealed class BoundKeyTests
                 INSERT INTO rev_1.task_outcomes (tenant, project_id, task_id, at, n, outcome, user_id, tool, judged_at, judged_by)
                 SELECT $1, 'atlas', 'a/1', '2024-01-01T11:00Z', 1, 1, 'anna', '', '2024-01-01T12:00Z', id FROM ben
             )
-            INSERT INTO rev_1.task_times (tenant, project_id, task_id, day, user_id, annotated_s, reviewed_s)
-            SELECT $1, 'atlas', t, '2024-01-01T00:00Z', u, a, r
+            INSERT INTO rev_1.task_times (tenant, project_id, task_id, day, user_id, annotated_s, reviewed_s, reviewed_buckets)
+            SELECT $1, 'atlas', t, '2024-01-01T00:00Z', u, a, r, CASE WHEN r > 0 THEN '\x0002'::bytea END
             FROM ben, LATERAL (VALUES ('a/1', 'anna', 60, 0), ('a/1', id, 0, 20), ('b', id, 30, 0)) v (t, u, a, r) WHERE u IS NOT NULL
             """,
             _ => 0,

@@ -96,8 +96,8 @@ public sealed class PrivacyTests(PrivacyHost host) : IClassFixture<PrivacyHost>
         );
         await Ingest.Database!.RowsAsync(
             """
-            INSERT INTO rev_1.task_times (tenant, project_id, task_id, day, user_id, annotated_s, reviewed_s)
-            SELECT 'default', 'both', 't', '2024-01-01T00:00Z', id, 0, 900 FROM unnest(ARRAY['bob', $1]) id
+            INSERT INTO rev_1.task_times (tenant, project_id, task_id, day, user_id, annotated_s, reviewed_s, reviewed_buckets)
+            SELECT 'default', 'both', 't', '2024-01-01T00:00Z', id, 0, 900, '\x005a' FROM unnest(ARRAY['bob', $1]) id
             """,
             _ => 0,
             PseudonymOf("bob")

@@ -163,7 +163,7 @@ public sealed class SharedWorkTests
         await using var store = await StoreAsync(trace);
         await CrashAsync(store, FollowerFailpoint.InsideTasks);
         await store.Database.RowsAsync(
-            "WITH s AS (DELETE FROM rev_1.task_steps) UPDATE rev_1.followed_logs SET next_offset = least(next_offset, 9)",
+            "WITH s AS (DELETE FROM rev_1.task_steps) UPDATE rev_1.followed_logs SET next_offset = least(next_offset, 9), read_offset = NULL",
             _ => 0
         );
 

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
 import { canManage, me } from '../api/identity';
-import { codeText } from '../i18n/apiText';
+import { codeText } from '../i18n/codeText';
 import { t } from '../i18n/messages';
 import { PersonLink, ProjectLink, TaskLink } from '../shell/links';
 import { pageUrl } from '../shell/location';

@@ -1,16 +1,9 @@
-import { catalogs } from 'virtual:catalogs';
 import { ENGLISH, language } from './messages';
 
 /** Dispatched on `window` when more translations have arrived, so that the page can render again. */
 export const API_TEXT_LOADED = 'api-text-loaded';
 
-const codes = onDemand(async () => (await catalogs[language]?.codes())?.default);
 const translator = onDemand(async () => (await import('./apiCatalog')).loadTranslator());
-
-/** The translation for a code or a name of the API. There is none in English. Call it while rendering. */
-export function codeText(kind: string, code: string): string | undefined {
-  return codes()?.[`${kind}:${code}`];
-}
 
 /** Translates the API's sentences about imports and pay. Unknown ones stay as they are. Call it while rendering. */
 export function apiText(text: string): string {
@@ -18,7 +11,7 @@ export function apiText(text: string): string {
 }
 
 /** The first call starts the download. Until it ends, and if it fails, the text stays English. */
-function onDemand<Value>(load: () => Promise<Value>): () => Value | undefined {
+export function onDemand<Value>(load: () => Promise<Value>): () => Value | undefined {
   let value: Value | undefined;
   let isStarted = false;
   return () => {

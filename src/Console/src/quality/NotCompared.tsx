@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
-import { codeText } from '../i18n/apiText';
+import { codeText } from '../i18n/codeText';
 import { t } from '../i18n/messages';
 import { formatList } from '../ui/format';
 import { Banner } from '../ui/Messages';

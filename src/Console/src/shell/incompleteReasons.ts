@@ -1,6 +1,6 @@
 import type { Schema } from '../api/client';
 import { canOperate } from '../api/identity';
-import { codeText } from '../i18n/apiText';
+import { codeText } from '../i18n/codeText';
 import { t } from '../i18n/messages';
 
 /** A first page can show these, and must not need another download for them. */
@@ -45,6 +45,6 @@ export function isNearlyComplete(reasons: Schema<'IncompleteReason'>[]): boolean
 
 export function describeReason({ code, detail }: Schema<'IncompleteReason'>): string {
   // For an operator, the text can include why an undo failed.
-  const hasCause = code === 'undo_in_progress' && canOperate() && detail.includes('The last attempt failed');
+  const hasCause = code === 'undo_in_progress' && canOperate() && /last attempt failed/.test(detail);
   return (!hasCause && REASONS[code]) || codeText('incomplete', code) || detail;
 }

@@ -1,7 +1,8 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
-import { apiText, codeText } from '../i18n/apiText';
+import { apiText } from '../i18n/apiText';
+import { codeText } from '../i18n/codeText';
 import { t } from '../i18n/messages';
 import { Code } from '../ui/Card';
 import { Dialog } from '../ui/Dialog';

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useId, useRef, useState } from 'preact/hooks';
 import { useQuery } from '../api/useQuery';
-import { codeText } from '../i18n/apiText';
+import { codeText } from '../i18n/codeText';
 import { t } from '../i18n/messages';
 import { Icon } from './Icon';
 

@@ -1,7 +1,8 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { ApiError } from '../api/ApiError';
 import type { Query } from '../api/useQuery';
-import { apiText, codeText } from '../i18n/apiText';
+import { apiText } from '../i18n/apiText';
+import { codeText } from '../i18n/codeText';
 import { ENGLISH, language, t } from '../i18n/messages';
 import { Icon, type IconName } from './Icon';
 

@@ -95,7 +95,7 @@ sealed class RedriveRecordBuilder(string topic, EventPatch? patch, bool allowPoi
             _ when deadLetter.Topic != topic
                     && deadLetter.HeadersTrusted is null
                     && HeaderOf(deadLetter, Topics.IngestHeaderName) is not null =>
-                $"This dead letter does not record whether the headers of {deadLetter.Topic} were trusted.",
+                $"This dead letter does not say whether the processors trusted the headers of {deadLetter.Topic}.",
             _ when patch is not null && deadLetter.Reason == PoisonReason =>
                 "This record crashed the processors, so it is not safe to parse. Redrive it without a patch.",
             _ => null,

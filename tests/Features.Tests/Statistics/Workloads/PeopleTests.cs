@@ -153,8 +153,8 @@ public sealed class PeopleTests
                 INSERT INTO rev_1.task_outcomes (tenant, project_id, task_id, n, at, user_id, tool, outcome, judged_at, judged_by)
                 VALUES ('default', 'reviewed', 't', 0, '2033-03-01T09:00Z', 'sam', '', 1, '2033-03-01T23:27Z', 'rita')
             )
-            INSERT INTO rev_1.task_times (tenant, project_id, task_id, user_id, day, annotated_s, reviewed_s)
-            VALUES ('default', 'reviewed', 't', 'rita', '2033-03-01T00:00Z', 0, 1080)
+            INSERT INTO rev_1.task_times (tenant, project_id, task_id, user_id, day, annotated_s, reviewed_s, reviewed_buckets)
+            VALUES ('default', 'reviewed', 't', 'rita', '2033-03-01T00:00Z', 0, 1080, '\x005a0112')
             """,
             _ => 0
         );

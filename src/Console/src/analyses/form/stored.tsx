@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { canSeeTeam, me } from '../../api/identity';
 import { useQuery } from '../../api/useQuery';
-import { codeText } from '../../i18n/apiText';
+import { codeText } from '../../i18n/codeText';
 import { t } from '../../i18n/messages';
 import { selectedProject } from '../../shell/selection';
 import { Field } from '../../ui/Form';

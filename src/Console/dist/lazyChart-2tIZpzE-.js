@@ -1,1 +1,0 @@
-export{t as Chart}from"./Chart-Blh3Y9kc.js";

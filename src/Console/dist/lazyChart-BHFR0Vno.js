@@ -1,0 +1,1 @@
+export{t as Chart}from"./Chart-Ba6g0ra9.js";
