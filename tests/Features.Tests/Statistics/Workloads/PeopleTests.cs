@@ -154,7 +154,7 @@ public sealed class PeopleTests
                 VALUES ('default', 'reviewed', 't', 0, '2033-03-01T09:00Z', 'sam', '', 1, '2033-03-01T23:27Z', 'rita')
             )
             INSERT INTO rev_1.task_times (tenant, project_id, task_id, user_id, day, annotated_s, reviewed_s, reviewed_buckets)
-            VALUES ('default', 'reviewed', 't', 'rita', '2033-03-01T00:00Z', 0, 1080, '\x005a0112')
+            VALUES ('default', 'reviewed', 't', 'rita', '2033-03-01T00:00Z', 0, 1080, '\x58245d48')
             """,
             _ => 0
         );
