@@ -92,12 +92,33 @@ static class DoctorCommand
         );
 
         var (findings, asJson) = (Checkup.Merge(ingest, processor), parsed.GetValue(Listing.Json));
+        if (ingest.Health is not null)
+            findings.AddRange([
+                .. FindUnreadable<DeliveryHealth>("ingest", "health/delivery", await delivery),
+                .. FindUnreadable<InstanceHealth>("ingest", "health/instances", await instances),
+            ]);
+        if (processor.Health is not null)
+            findings.AddRange(FindUnreadable<ServerList>("processors", "health/servers", await servers));
         var rows = asJson ? findings.Select(ToJson) : FindingGroup.Of(findings).Select(g => ToRow(g, ingestUrl));
         Listing.Write(parsed, rows, ("host", "host"), ("finding", "finding"), ("fix", "mend"));
         foreach (var note in asJson ? [] : ServerFindings.Notes(processor.Servers))
             Console.Error.WriteLine(TerminalText.Escape($"note: {note.Host}: {note.What}; {note.Fix}"));
         return findings.Exists(Causes.IsFault) ? CommandLine.Failure : CommandLine.Success;
     }
+
+    /// <summary>A response that is neither the report nor an error may hide problems, so it is one itself.</summary>
+    static Finding[] FindUnreadable<T>(string host, string path, string? response)
+        where T : class =>
+        response is null or "" || Parse<T>(response) is not null || Parse<Problem>(response)?.Code is not null
+            ? []
+            :
+            [
+                new(
+                    host,
+                    $"its response to /{path} can't be read, so problems may be missing from this list",
+                    "use the pipeline command of the host's release, and check any proxy in front of the host"
+                ),
+            ];
 
     static JsonObject ToJson(Finding finding) =>
         new()

@@ -166,6 +166,25 @@ public sealed class DoctorCommandTests
     }
 
     [Theory]
+    [InlineData("health/instances", """{"processors":[],"findings":[{"host":"kafka","cause":"of_a_later_release"}]}""")]
+    [InlineData("health/delivery", "<html>Sign in</html>")]
+    [InlineData("health/servers", "{}")]
+    public async Task A_response_that_the_doctor_cannot_read_is_a_finding(string path, string response)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Logging.ClearProviders();
+        await using var hosts = builder.Build();
+        hosts.MapGet("/health", () => Results.Text("""{"status":"healthy","in_flight_bytes":0,"roads":{}}"""));
+        hosts.MapGet(path, () => Results.Text(response));
+        await hosts.StartAsync(TestContext.Current.CancellationToken);
+        var url = new Uri(hosts.Urls.Single());
+        var (code, output) = await CommandLineTests.RunAsync(url, "doctor", "--processors-url", $"{url}");
+        Assert.Equal(1, code);
+        Assert.Contains($"/{path} can't be read", Assert.Single(output.Trim().Split('\n')[1..]));
+    }
+
+    [Theory]
     [InlineData("53300: sorry, too many clients already")]
     [InlineData("The connection pool has been exhausted, either raise 'Max Pool Size' (currently 20)")]
     public void The_fix_for_a_connection_limit_names_the_limit(string error) =>
