@@ -1,4 +1,5 @@
 using Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Sinks.Schedules;
 using static Pipeline.Analysis.Schedules.Running.ScheduleStore;
 
 namespace Pipeline.Analysis;
@@ -59,7 +60,7 @@ static partial class AnalysisTables
                     WHERE tenant = $1 AND is_personal AND due_at IS NOT NULL RETURNING name
                 ), history AS (
                     UPDATE control.schedule_history SET reason = 'An erasure removed the details.', finding = NULL
-                    WHERE tenant = $1 AND state >= 3 AND schedule IN (SELECT name FROM repeated)
+                    WHERE tenant = $1 AND state >= {{ScheduleState.Firing:D}} AND schedule IN (SELECT name FROM repeated)
                 )
                 DELETE FROM {table} WHERE {rows} OR tenant = $1 AND schedule IN (SELECT name FROM repeated)
                 """

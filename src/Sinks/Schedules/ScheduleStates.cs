@@ -41,14 +41,14 @@ sealed class ScheduleStates(NpgsqlDataSource database)
 
     public const int HistoryMax = 50;
 
-    const string ListSql = $"""
+    static readonly string ListSql = $"""
         SELECT tenant, name, title, outline::text, is_stored, algorithm, metric, bucket, is_urgent, last_run_at, least(retry_at, next_run_at) AS next_run_at,
-            is_active, is_erased, is_active AND phase <> 0 AS is_running,
-            CASE WHEN NOT is_active OR is_late THEN 4 ELSE state END::smallint AS state,
+            is_active, is_erased, is_active AND phase <> {RunPhase.Done:D} AS is_running,
+            CASE WHEN NOT is_active OR is_late THEN {ScheduleState.Failing:D} ELSE state END::smallint AS state,
             CASE WHEN NOT is_active THEN seen_at WHEN is_late THEN next_run_at ELSE state_since END AS state_since,
             CASE WHEN NOT is_active THEN 'No processor with the role schedules runs this schedule.'
                 WHEN is_late THEN 'No processor has started the run that is due.' ELSE reason END AS reason
-        FROM (SELECT *, {IsActive} AS is_active, phase = 0 AND next_run_at < now() - interval '10 minutes' AS is_late
+        FROM (SELECT *, {IsActive} AS is_active, phase = {RunPhase.Done:D} AND next_run_at < now() - interval '10 minutes' AS is_late
             FROM control.schedules s WHERE {IsListed}) AS listed
         WHERE $1::text IS NULL OR tenant = $1 ORDER BY tenant, name
         """;
@@ -73,7 +73,7 @@ sealed class ScheduleStates(NpgsqlDataSource database)
     public Task<ILookup<(string Tenant, string Name), GroupState>> ReadGroupsNotOkAsync(
         string tenant,
         CancellationToken cancellationToken
-    ) => ReadAsync("NULL", "NULL", "tenant = $1 AND state <> 2", [tenant], cancellationToken);
+    ) => ReadAsync("NULL", "NULL", $"tenant = $1 AND state <> {ScheduleState.Ok:D}", [tenant], cancellationToken);
 
     /// <summary>Returns the groups of all tenants that have an alert.</summary>
     public Task<ILookup<(string Tenant, string Name), GroupState>> ReadAlertsAsync(

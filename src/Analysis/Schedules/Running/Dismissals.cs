@@ -37,7 +37,7 @@ sealed class Dismissals(NpgsqlDataSource database, ScheduleStates states)
         "SELECT watched_since, dismissed_before, dismissed FROM control.schedules WHERE tenant = $1 AND name = $2";
 
     /// <summary>The new run replaces one in progress, which may have judged the senders already.</summary>
-    const string DismissSql = $"""
+    static readonly string DismissSql = $"""
         UPDATE control.schedules SET {ScheduleStore.StartAgain}, due_at = date_trunc('minute', now()),
             dismissed_before = greatest(dismissed_before, $3::timestamptz), dismissed = dismissed || $4::text[]
         WHERE tenant = $1 AND name = $2

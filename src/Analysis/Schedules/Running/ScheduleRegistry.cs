@@ -31,7 +31,7 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
         SELECT tenant || '/' || name FROM current
         """;
 
-    const string RegisterSql = $"""
+    static readonly string RegisterSql = $"""
         INSERT INTO control.schedules
             (tenant, name, title, outline, senders, digest, is_stored, is_personal, algorithm, metric, bucket, is_urgent, next_run_at, phase, due_at, run_id)
         SELECT @tenant, @name, @title::text, @outline::text::json, @senders::bytea, @digest, @isStored, @isPersonal, nullif(@algorithm, ''), @metric, @bucket, @isUrgent, @nextRunAt,

@@ -4,18 +4,6 @@ using Pipeline.Sinks.Schedules;
 
 namespace Pipeline.Analysis.Schedules.Running;
 
-enum RunPhase : short
-{
-    Done,
-
-    /// <summary>The run waits for its events to be counted.</summary>
-    Waiting,
-
-    /// <summary>One job has been submitted, to find out whether the algorithm hangs.</summary>
-    Probing,
-    Running,
-}
-
 /// <summary>A row of <c>control.schedules</c>, whose migration describes the columns.</summary>
 /// <param name="ReadAt">PostgreSQL's time, because the processes' clocks may differ.</param>
 /// <param name="IsErasing">Whether an erasure that affects the schedule is still deleting from PostgreSQL.</param>
@@ -48,17 +36,17 @@ sealed record ScheduleRow(
 sealed class ScheduleStore(NpgsqlDataSource database)
 {
     /// <summary>SQL assignments that start a run with new jobs, which replaces the current one.</summary>
-    public const string StartAgain =
-        $"phase = 1, run_id = {NewRunId}, retry_at = NULL, version = schedules.version + 1";
+    public static readonly string StartAgain =
+        $"phase = {RunPhase.Waiting:D}, run_id = {NewRunId}, retry_at = NULL, version = schedules.version + 1";
 
     public const string NewRunId = "(extract(epoch FROM clock_timestamp()) * 1000)::bigint";
 
-    public const string AnyWork = $"EXISTS (SELECT FROM control.schedules s WHERE {HasWork})";
+    static readonly string HasWork =
+        $"(s.phase <> {RunPhase.Done:D} OR least(s.retry_at, s.next_run_at) <= now()) AND {ScheduleStates.IsActive} AND {ScheduleStates.IsListed}";
 
-    const string HasWork =
-        $"(s.phase <> 0 OR least(s.retry_at, s.next_run_at) <= now()) AND {ScheduleStates.IsActive} AND {ScheduleStates.IsListed}";
+    public static readonly string AnyWork = $"EXISTS (SELECT FROM control.schedules s WHERE {HasWork})";
 
-    const string ReadSql = $"""
+    static readonly string ReadSql = $"""
         SELECT tenant, name, digest, version, phase, due_at, run_id, is_complete, is_erased, failures, retry_at, next_run_at,
             judged_due_at, previous_due_at, state, reason, now() AS read_at,
             is_personal AND EXISTS (SELECT FROM control.erasures e JOIN control.erasure_steps p USING (erasure_id)
@@ -66,13 +54,13 @@ sealed class ScheduleStore(NpgsqlDataSource database)
         FROM control.schedules s WHERE {HasWork} ORDER BY due_at
         """;
 
-    const string SaveSql = """
+    static readonly string SaveSql = $"""
         WITH saved AS (
             UPDATE control.schedules SET version = version + 1, phase = @phase, due_at = @dueAt, run_id = @runId,
                 is_complete = @isComplete, is_erased = @isErased, failures = @failures, retry_at = @retryAt,
                 next_run_at = @nextRunAt, judged_due_at = @judgedDueAt, previous_due_at = @previousDueAt,
                 dismissed = coalesce(@dismissed::text[], dismissed),
-                last_run_at = CASE WHEN @phase = 0 THEN now() ELSE last_run_at END,
+                last_run_at = CASE WHEN @phase = {RunPhase.Done:D} THEN now() ELSE last_run_at END,
                 state = @state, reason = @reason, state_since = CASE WHEN state = @state THEN state_since ELSE now() END
             WHERE tenant = @tenant AND name = @name AND version = @version RETURNING *
         ), history AS (
@@ -166,7 +154,7 @@ sealed class ScheduleStore(NpgsqlDataSource database)
     public Task RunNowAsync(string tenant, string name, CancellationToken cancellationToken) =>
         database
             .Command(
-                $"UPDATE control.schedules SET {StartAgain}, due_at = date_trunc('minute', now()) WHERE tenant = $1 AND name = $2 AND (phase = 0 OR state = 4)",
+                $"UPDATE control.schedules SET {StartAgain}, due_at = date_trunc('minute', now()) WHERE tenant = $1 AND name = $2 AND (phase = {RunPhase.Done:D} OR state = {ScheduleState.Failing:D})",
                 tenant,
                 name
             )

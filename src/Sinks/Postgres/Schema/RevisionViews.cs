@@ -103,6 +103,7 @@ static partial class RevisionViews
             .ReadResource($"Pipeline.Sinks.Postgres.Schema.{name}")
             .Replace("{revision}", revision, StringComparison.Ordinal)
             .Replace("{own}", IsOwnTenant, StringComparison.Ordinal)
+            .Replace("{completed}", $"{Contracts.Analysis.TaskState.Completed:D}", StringComparison.Ordinal)
             .Replace("{zones}", ZoneNames.ReadText(), StringComparison.Ordinal);
 
     [GeneratedRegex(@"^CREATE VIEW (\w+)", RegexOptions.Multiline)]

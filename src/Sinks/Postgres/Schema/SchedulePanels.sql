@@ -29,7 +29,7 @@ FROM (SELECT DISTINCT ON (tenant, schedule, project_id, user_id, group_label)
           first_value(due_at) OVER (PARTITION BY tenant, schedule, project_id, user_id, group_label ORDER BY due_at DESC
               GROUPS BETWEEN 1 FOLLOWING AND 1 FOLLOWING) AS previous_due_at
       FROM control.scheduled_runs JOIN control.tasks USING (tenant, request_id, digest)
-      WHERE state = 7 AND is_complete AND {own} ORDER BY tenant, schedule, project_id, user_id, group_label, due_at DESC, run_id DESC) AS r
+      WHERE state = {completed} AND is_complete AND {own} ORDER BY tenant, schedule, project_id, user_id, group_label, due_at DESC, run_id DESC) AS r
 JOIN control.tasks t USING (tenant, request_id);
 
 -- The analyzed metric (part 'input') and the arrays that the schedule's points name (parts 'row' and 'ahead'). If the
