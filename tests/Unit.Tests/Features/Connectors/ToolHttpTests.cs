@@ -37,15 +37,19 @@ public sealed class ToolHttpTests
         Assert.Equal(3, server.Requests.Count);
     }
 
-    [Fact]
-    public async Task A_failing_login_uses_the_attempts_of_the_request_that_needs_it()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_failing_login_uses_the_attempts_of_the_request_that_needs_it(bool failsFast)
     {
         await using var server = await StartAsync();
         server.Fail("/api", 503, times: 100);
         var http = Client(server);
         http.Authorize = new LabelStudioLogin(http, Token).AuthorizeAsync;
 
-        var error = await Assert.ThrowsAsync<ToolException>(() => http.GetAsync("api/", default));
+        var error = await Assert.ThrowsAsync<ToolException>(() =>
+            failsFast ? http.GetOrFailFastAsync("api/", default) : http.GetAsync("api/", default)
+        );
 
         Assert.Equal(ToolException.Failed, error.Code);
         Assert.Equal(Enumerable.Repeat("POST /api/token/refresh/", 5), server.Requests);
