@@ -93,11 +93,12 @@ test('messages about faulty files have no English left in Chinese', async () => 
   }
 });
 
-test('every metric has a Chinese definition', async () => {
+test('every metric has a Chinese definition with no English left', async () => {
   const { metrics, quality } = await api(adminKey, 'GET', 'metrics/definitions');
   expect(metrics).not.toEqual([]);
   const translated = Object.keys(codes).filter(key => key.startsWith('metric:'));
   expect(new Set(translated)).toEqual(new Set([...metrics, ...quality].map(({ name }) => `metric:${name}`)));
+  for (const key of translated) expect.soft(codes[key]).not.toMatch(ENGLISH);
 });
 
 test("users' text and unknown sentences stay as they are", () => {

@@ -9,9 +9,12 @@ static class ApiMessages
     static readonly string[] Sentences =
     [
         "Features/Pay/",
+        "Features/Statistics/Completeness/IncompleteReason",
         "Hosting/Http/CsvText",
         "Hosting/Http/IdRules",
         "Hosting/Http/RequestBody",
+        "Sinks/Postgres/StoreFilter",
+        "Sinks/Postgres/TenantQueryLimit",
         "Sinks/Queries/TimeParameters",
     ];
 

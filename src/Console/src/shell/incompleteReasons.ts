@@ -1,5 +1,6 @@
 import type { Schema } from '../api/client';
 import { canOperate } from '../api/identity';
+import { apiText } from '../i18n/apiText';
 import { codeText } from '../i18n/codeText';
 import { t } from '../i18n/messages';
 
@@ -44,7 +45,7 @@ export function isNearlyComplete(reasons: Schema<'IncompleteReason'>[]): boolean
 }
 
 export function describeReason({ code, detail }: Schema<'IncompleteReason'>): string {
-  // For an operator, the text can include why an undo failed.
-  const hasCause = code === 'undo_in_progress' && canOperate() && /last attempt failed/.test(detail);
-  return (!hasCause && REASONS[code]) || codeText('incomplete', code) || detail;
+  // For an operator, the detail can include why an undo of an import failed.
+  if (code === 'undo_in_progress' && canOperate()) return apiText(detail);
+  return REASONS[code] ?? codeText('incomplete', code) ?? detail;
 }

@@ -1,1 +1,0 @@
-import"./base-BYd2fNq6.js";import{Mt as e}from"./shell-B02f7RAl.js";function t(t){return e(`span`,{lang:`en`,children:t})}export{t};

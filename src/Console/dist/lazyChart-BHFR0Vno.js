@@ -1,1 +1,0 @@
-export{t as Chart}from"./Chart-Ba6g0ra9.js";
