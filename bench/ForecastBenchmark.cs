@@ -5,7 +5,7 @@ namespace Pipeline.Benchmarks;
 
 /// <summary>
 /// Forecasts finished projects on each of their days, and compares the results with the true finish dates.
-/// src/Features/Progress/README.md describes the method. Needs no server.
+/// docs/internals/benchmarks.md describes the method. Needs no server.
 /// </summary>
 static class ForecastBenchmark
 {
@@ -24,9 +24,7 @@ static class ForecastBenchmark
         var files = Directory.Exists(folder) ? Directory.GetFiles(folder, "*.csv") : [];
         if (files.Length == 0)
         {
-            report.Line(
-                $"  skipped: set {FolderVariable} to a folder with CSV files (src/Features/Progress/README.md)"
-            );
+            report.Line($"  skipped: set {FolderVariable} to a folder with CSV files (docs/internals/benchmarks.md)");
             return;
         }
         report.Line("  Days left, errors and widths of ranges are a project's medians, in days.");
@@ -79,7 +77,7 @@ static class ForecastBenchmark
         var lines = await File.ReadAllLinesAsync(file);
         var column = Array.IndexOf(lines.FirstOrDefault("").Split(','), TimeColumn);
         if (column < 0)
-            throw new InvalidDataException($"{file} has no column {TimeColumn}. See src/Features/Progress/README.md.");
+            throw new InvalidDataException($"{file} has no column {TimeColumn}. See docs/internals/benchmarks.md.");
         return
         [
             .. lines

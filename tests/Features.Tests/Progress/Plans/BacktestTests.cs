@@ -10,7 +10,7 @@ namespace Pipeline.Features.Tests.Progress.Plans;
 
 /// <summary>
 /// Cuts a project's history off at a past day, treats the work of the following weeks as remaining, and checks whether
-/// the 80% range contains the day on which that work was actually finished. src/Features/Progress/README.md quotes the
+/// the 80% range contains the day on which that work was actually finished. docs/internals/benchmarks.md quotes the
 /// results, so each must stay within two percentage points of the quoted value.
 /// </summary>
 public sealed class BacktestTests(ITestOutputHelper output)
