@@ -92,12 +92,14 @@ static class DoctorCommand
         );
 
         var (findings, asJson) = (Checkup.Merge(ingest, processor), parsed.GetValue(Listing.Json));
-        if (ingest.Health is not null)
+        // An outage explains why reports are missing.
+        var isOutage = findings.Exists(finding => finding.Cause is Cause.ServerDown or Cause.ServerFailing);
+        if (ingest.Health is not null && !isOutage)
             findings.AddRange([
                 .. FindUnreadable<DeliveryHealth>("ingest", "health/delivery", await delivery),
                 .. FindUnreadable<InstanceHealth>("ingest", "health/instances", await instances),
             ]);
-        if (processor.Health is not null)
+        if (processor.Health is not null && !isOutage)
             findings.AddRange(FindUnreadable<ServerList>("processors", "health/servers", await servers));
         var rows = asJson ? findings.Select(ToJson) : FindingGroup.Of(findings).Select(g => ToRow(g, ingestUrl));
         Listing.Write(parsed, rows, ("host", "host"), ("finding", "finding"), ("fix", "mend"));
@@ -106,19 +108,23 @@ static class DoctorCommand
         return findings.Exists(Causes.IsFault) ? CommandLine.Failure : CommandLine.Success;
     }
 
-    /// <summary>A response that is neither the report nor an error may hide problems, so it is one itself.</summary>
+    /// <summary>A report that a running host doesn't deliver may hide problems, so that is one itself.</summary>
     static Finding[] FindUnreadable<T>(string host, string path, string? response)
-        where T : class =>
-        response is null or "" || Parse<T>(response) is not null || Parse<Problem>(response)?.Code is not null
-            ? []
-            :
-            [
-                new(
-                    host,
-                    $"its response to /{path} can't be read, so problems may be missing from this list",
-                    "use the pipeline command of the host's release, and check any proxy in front of the host"
-                ),
-            ];
+        where T : class
+    {
+        (string? cause, string fix) = Parse<Problem>(response) switch
+        {
+            _ when response is null => ("there was no response", "try again, and check the host's load"),
+            _ when response is "" || Parse<T>(response) is not null => (null, ""),
+            { Code: null } or null => (
+                "the response has an unknown form",
+                "use the pipeline command of the host's release, and check any proxy in front of the host"
+            ),
+            { Status: >= 500, Code: not "store_unavailable" } error => (error.Detail, "check the host's log"),
+            _ => (null, ""),
+        };
+        return cause is null ? [] : [new(host, $"/{path} can't be read, so this list may be incomplete: {cause}", fix)];
+    }
 
     static JsonObject ToJson(Finding finding) =>
         new()

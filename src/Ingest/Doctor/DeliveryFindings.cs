@@ -12,7 +12,7 @@ static class DeliveryFindings
 
     public static IEnumerable<Finding> Of(DeliveryHealth delivery)
     {
-        foreach (var (name, tenant, reason) in delivery.FailingSchedules ?? [])
+        foreach (var (name, tenant, reason) in delivery.FailingSchedules)
             yield return new Finding(
                 "schedules",
                 $"schedule {name} of tenant {tenant} is failing: {reason}",

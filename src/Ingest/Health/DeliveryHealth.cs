@@ -16,10 +16,10 @@ namespace Pipeline.Ingest.Health;
 /// </summary>
 sealed record DeliveryHealth(
     [property: JsonRequired] IReadOnlyList<RuleHealth> TrafficRules,
-    IReadOnlyList<DeadLetterCount> OpenDeadLetters,
-    IReadOnlyList<ConnectorHealth> Connectors,
-    IReadOnlyList<FailingSchedule> FailingSchedules,
-    IReadOnlyList<Incident> Incidents,
+    [property: JsonRequired] IReadOnlyList<DeadLetterCount> OpenDeadLetters,
+    [property: JsonRequired] IReadOnlyList<ConnectorHealth> Connectors,
+    [property: JsonRequired] IReadOnlyList<FailingSchedule> FailingSchedules,
+    [property: JsonRequired] IReadOnlyList<Incident> Incidents,
     string? InfluxdbError
 );
 

@@ -168,6 +168,8 @@ public sealed class DoctorCommandTests
     [Theory]
     [InlineData("health/instances", """{"processors":[],"findings":[{"host":"kafka","cause":"of_a_later_release"}]}""")]
     [InlineData("health/delivery", "<html>Sign in</html>")]
+    [InlineData("health/delivery", """{"traffic_rules":[]}""")]
+    [InlineData("health/delivery", """{"status":504,"code":"query_too_slow","detail":"The query took too long."}""")]
     [InlineData("health/servers", "{}")]
     public async Task A_response_that_the_doctor_cannot_read_is_a_finding(string path, string response)
     {
