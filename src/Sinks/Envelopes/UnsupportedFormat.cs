@@ -70,7 +70,9 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
         if (SchemaRegistryFrame.IsCompressedGlue(envelope.Content))
             return CompressedGlue;
         // For malformed JSON, the parser's error is more helpful.
-        var startsLikeJson = text is [(byte)'{' or (byte)'[', ..] && (text is [_, (byte)'"', ..] || Utf8.IsValid(text));
+        var startsLikeJson =
+            text is [(byte)'{' or (byte)'[', ..] and not [_, 0, ..]
+            && (text is [_, (byte)'"', ..] || Utf8.IsValid(text));
         return startsLikeJson || IsText(text) ? null : Binary;
     }
 

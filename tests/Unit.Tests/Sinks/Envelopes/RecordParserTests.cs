@@ -175,6 +175,7 @@ public sealed class RecordParserTests
         ("unsupported_format:binary", "Avro", Avro),
         ("malformed_json", "", Bytes("plain text")),
         ("unsupported_format:binary", "UTF-8", Encoding.BigEndianUnicode.GetBytes("""{"user_id":"ann"}""")),
+        ("unsupported_format:binary", "UTF-8", Encoding.Unicode.GetBytes("""{"user_id":"ann"}""")),
     ];
 
     public static TheoryData<int> RejectionIndexes => [.. Enumerable.Range(0, Rejections.Length)];
