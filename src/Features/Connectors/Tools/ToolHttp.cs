@@ -94,9 +94,14 @@ sealed class ToolHttp(ToolKind tool, Uri address, string token, TimeProvider clo
             return await AttemptAsync(new Call(HttpMethod.Post, Resolve(url), body, null, null), cancellationToken);
         }
         catch (ToolException e)
-            when (e is { Code: ToolException.Unreachable or ToolException.Failed, RetryAfter: null })
+            when (e
+                    is {
+                        Code: ToolException.Unreachable or ToolException.Failed or ToolException.TimedOut,
+                        RetryAfter: null
+                    }
+            )
         {
-            // A smaller page wouldn't help, so this is retried even for a request that fails fast.
+            // A smaller page wouldn't help, so a request that fails fast must not take this for its own failure.
             throw new ToolException(e.Code, e.Message, TimeSpan.Zero);
         }
     }
