@@ -22,6 +22,8 @@ public sealed class FormatTests
             "An object that was completed without a create was not added, and one that was deleted without having been added was subtracted.",
     };
 
+    const string Agreement = "/api/v1/stats/projects/pets/agreement";
+
     /// <summary>The recorded messages of dead letters, and their current wording.</summary>
     static readonly Dictionary<string, string> Reworded = new()
     {
@@ -118,8 +120,28 @@ public sealed class FormatTests
             await AssertRecordedOrCorrectedAsync(pipeline, ingest, recorded);
         }
         else
-            await AssertRecordedAsync(ingest, format);
+            await AssertRecordedAsync(ingest, format, except: Agreement, isRestored: true);
+        if (format is not ("format-1" or "format-2" or "format-3"))
+            await AssertLabelsAreScoredAgainAsync(pipeline, ingest, format);
         await pipeline.Conservation.AssertAlwaysZeroAsync();
+    }
+
+    /// <summary>A backup has the labels, but not their scores.</summary>
+    static async Task AssertLabelsAreScoredAgainAsync(PipelineUnderTest pipeline, HostProcess ingest, string format)
+    {
+        await pipeline.WithAnalysisAsync(1);
+        await pipeline.StartProcessorsAsync(
+            ("Pipeline__Processors__Roles", "analysis"),
+            ("Pipeline__Analysis__Python", "off")
+        );
+        var now = await Until.DoneAsync(
+            "the labels are scored",
+            () => StatisticsApiTests.QueryAsync(ingest, Agreement["/api/v1/".Length..]),
+            response => response.GetProperty("is_current").GetBoolean()
+        );
+        var recorded = JsonElement.Parse(await File.ReadAllBytesAsync(Repository.Fixture($"{format}/answers.json")));
+        var before = recorded.GetProperty("answers").GetProperty(Agreement).GetProperty("questions");
+        Assert.Empty(Differences(Agreement, before, now.GetProperty("questions")));
     }
 
     [Theory]
@@ -306,7 +328,12 @@ public sealed class FormatTests
         return await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
     }
 
-    static async Task AssertRecordedAsync(HostProcess ingest, string format, string? except = null)
+    static async Task AssertRecordedAsync(
+        HostProcess ingest,
+        string format,
+        string? except = null,
+        bool isRestored = false
+    )
     {
         using var recorded = JsonDocument.Parse(
             await File.ReadAllBytesAsync(Repository.Fixture($"{format}/answers.json"))
@@ -318,12 +345,14 @@ public sealed class FormatTests
         {
             var now = await StatisticsApiTests.QueryAsync(ingest, recording.Name["/api/v1/".Length..]);
             // Format 4's label results follow older rules. They stay outdated, because no host has the role analysis.
-            var isOutdated = format == "format-4" && recording.Name.EndsWith("/agreement", StringComparison.Ordinal);
+            var isOutdated = format == "format-4" && recording.Name == Agreement;
             if (isOutdated)
                 Assert.False(now.GetProperty("is_current").GetBoolean());
             differences.AddRange(
                 Differences(recording.Name, recording.Value, now)
                     .Where(d => !isOutdated || d.Field != "is_current")
+                    // A pay statement tells of the restore.
+                    .Where(d => !isRestored || d.Field != "restore")
                     .Where(d => format != "format-1" || !Corrected.ContainsKey(d.Field))
                     .Select(d => d.Text)
             );
