@@ -7,7 +7,7 @@ namespace Pipeline.Pipeline.Tests.Monitoring;
 /// <summary>A span as Jaeger shows it.</summary>
 /// <param name="Name">The service name and the span name.</param>
 /// <param name="Chain">The span names from the root of the trace to this span.</param>
-/// <param name="Id">The span's id in <c>traceparent</c> format.</param>
+/// <param name="Id">The span's id in <c>traceparent</c> format, without the flags.</param>
 sealed record JaegerSpan(string Name, string Chain, string Id, IReadOnlyDictionary<string, string> Tags)
 {
     public string TraceId => Id.Split('-')[1];
@@ -70,7 +70,7 @@ sealed class JaegerServer : IAsyncDisposable
             yield return new JaegerSpan(
                 Name(span),
                 string.Join(" > ", chain),
-                $"00-{span.GetProperty("traceID").GetString()}-{id}-01",
+                $"00-{span.GetProperty("traceID").GetString()}-{id}",
                 span.GetProperty("tags")
                     .EnumerateArray()
                     .ToDictionary(t => t.GetProperty("key").GetString()!, t => t.GetProperty("value").ToString())

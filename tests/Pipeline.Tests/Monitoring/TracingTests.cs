@@ -62,9 +62,9 @@ public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<Traced
             "process pipeline.work.analysis > processors: process results > processors: postgresql"
         );
         Assert.Equal(attempt.TraceId, result.TraceId);
-        // The algorithm received the traceparent of its own span.
+        // The algorithm received the traceparent of its own span. Its flags say that it is sampled and random.
         var last = await pipeline.ResultAsync("again", "traceparent");
-        Assert.EndsWith("waits_for", (await pipeline.SpansAsync()).Single(s => s.Id == last).Name);
+        Assert.EndsWith("waits_for", (await pipeline.SpansAsync()).Single(s => $"{s.Id}-03" == last).Name);
     }
 
     [Fact]
@@ -127,6 +127,6 @@ public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<Traced
                 ),
             span => span is not null
         );
-        Assert.Equal(request!.Id, $"00-{scope.GetProperty("TraceId")}-{scope.GetProperty("SpanId")}-01");
+        Assert.Equal(request!.Id, $"00-{scope.GetProperty("TraceId")}-{scope.GetProperty("SpanId")}");
     }
 }
