@@ -108,7 +108,7 @@ test('a binary record is shown, and a discard covers only the records that were 
   await produce(tenant, MARKUP, [binary, binary, binary]);
   await expectOpenDeadLetters(key, 3);
   await page.reload();
-  await page.getByRole('link', { name: 'Unsupported format: avro' }).click();
+  await page.getByRole('link', { name: 'Unsupported format: binary' }).click();
   await page.getByRole('table').getByRole('link').first().click();
   await expect(page.locator('pre').first()).toHaveText(`\\xc3\\x01\\xff${MARKUP}`);
   expect(await downloadedText(page, button(page, 'Original bytes'))).toBe(binary.toString());

@@ -10,7 +10,7 @@ public sealed class MisreadLabelTests
     const string Project = "default_project_id=p";
 
     [Fact]
-    public async Task Replacing_the_import_repairs_misread_labels_but_sending_the_file_again_does_not()
+    public async Task Replacing_the_import_repairs_misread_labels_and_sending_the_file_again_offers_that()
     {
         static string Label(int row) => row / 3 % 2 == 0 ? "cat" : "dog";
         static string Table(Func<int, string> label) =>
@@ -37,10 +37,11 @@ public sealed class MisreadLabelTests
         var hours = await team.HoursAsync();
         Assert.Equal("2401 168", await AgreementAsync());
 
-        var second = await team.ImportAsync(Table(Label), Project);
-        Assert.Equal("3001 1", await AgreementAsync());
+        var refusal = await team.ConflictAsync(Table(Label), Project);
+        Assert.Equal(first, (string?)refusal["choices"]![0]!["parameters"]!["replace"]);
+        Assert.Equal("2401 168", await AgreementAsync());
 
-        await team.ImportAsync(Table(Label), $"{Project}&replace={first},{second}");
+        await team.ImportAsync(Table(Label), $"{Project}&replace={first}");
         Assert.Equal(("3000 0", hours), (await AgreementAsync(), await team.HoursAsync()));
     }
 }
