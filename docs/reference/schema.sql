@@ -678,6 +678,14 @@ CREATE TABLE control.readable_interactions (
     PRIMARY KEY (tenant)
 );
 
+-- The further texts of work events that a tenant can query.
+CREATE TABLE control.readable_texts (
+    event_type smallint NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    key text COLLATE "C" NOT NULL,
+    PRIMARY KEY (tenant, event_type, key)
+);
+
 -- Counts of recently rejected events, by reason and field.
 CREATE TABLE control.recent_rejections (
     minute timestamp with time zone NOT NULL,
@@ -1337,6 +1345,39 @@ CREATE TABLE rev_1.dead_letters (
 CREATE INDEX dead_letters_failed_first_idx ON rev_1.dead_letters (failed_first);
 CREATE INDEX dead_letters_topic_id_partition_offset_idx ON rev_1.dead_letters (topic_id, partition, "offset") WHERE published_at IS NULL;
 
+-- Blocks of events for queries, with their rare fields.
+CREATE TABLE rev_1.event_blocks (
+    id uuid NOT NULL,
+    week timestamp with time zone NOT NULL,
+    first_at timestamp with time zone NOT NULL,
+    last_at timestamp with time zone NOT NULL,
+    events integer NOT NULL,
+    weight integer NOT NULL,
+    event_type smallint NOT NULL,
+    has_cut_fields boolean NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    name text COLLATE "C" NOT NULL,
+    times bigint[] NOT NULL,
+    places bytea NOT NULL,
+    rare json NOT NULL,
+    PRIMARY KEY (id)
+);
+CREATE INDEX event_blocks_name ON rev_1.event_blocks (tenant, event_type, name, last_at);
+CREATE INDEX event_blocks_small ON rev_1.event_blocks (week, tenant, event_type, name) WHERE weight < 16000;
+
+-- The frequent fields of each block, as arrays.
+CREATE TABLE rev_1.event_columns (
+    block_id uuid NOT NULL,
+    number_count integer NOT NULL,
+    text_count integer NOT NULL,
+    boolean_count integer NOT NULL,
+    key text COLLATE "C" NOT NULL,
+    numbers double precision[],
+    codes smallint[],
+    texts text[],
+    PRIMARY KEY (block_id, key)
+);
+
 -- The id and digest of each event, to detect duplicates.
 CREATE TABLE rev_1.event_ledger (
     event_id uuid NOT NULL,
@@ -1431,37 +1472,6 @@ CREATE TABLE rev_1.members (
     PRIMARY KEY (tenant, project_id, user_id)
 );
 CREATE INDEX members_user ON rev_1.members (tenant, user_id, project_id);
-
--- The name and fields of each custom event and interaction.
-CREATE TABLE rev_1.named_events (
-    bucket timestamp with time zone NOT NULL,
-    occurred_at timestamp with time zone NOT NULL,
-    received_at timestamp with time zone NOT NULL,
-    logged_at timestamp with time zone NOT NULL,
-    "offset" bigint NOT NULL,
-    shape bigint NOT NULL,
-    log_id integer NOT NULL,
-    event_type smallint NOT NULL,
-    numbers jsonb NOT NULL,
-    texts jsonb NOT NULL,
-    tenant text COLLATE "C" NOT NULL,
-    name text COLLATE "C" NOT NULL,
-    user_id text COLLATE "C" NOT NULL,
-    project_id text COLLATE "C" NOT NULL,
-    tool text COLLATE "C",
-    has_all_fields boolean,
-    version text COLLATE "C",
-    task_id text COLLATE "C",
-    session_id text COLLATE "C",
-    PRIMARY KEY (logged_at, "offset", log_id, event_type)
-) PARTITION BY LIST (event_type);
-CREATE INDEX named_events_name ON ONLY rev_1.named_events (tenant, name, bucket);
-
--- Until when `named_events` lacks interactions.
-CREATE TABLE rev_1.named_events_gap (
-    ends_at timestamp with time zone NOT NULL,
-    PRIMARY KEY (ends_at)
-);
 
 -- The state of each annotated object.
 CREATE TABLE rev_1.objects (
@@ -1697,6 +1707,14 @@ CREATE TABLE rev_1.tasks (
     PRIMARY KEY (key)
 ) WITH (fillfactor=80);
 
+-- The events from before an upgrade that are in no block yet.
+CREATE TABLE rev_1.unbuilt_events (
+    end_offset bigint NOT NULL,
+    logged_until timestamp with time zone NOT NULL,
+    log_id integer NOT NULL,
+    PRIMARY KEY (log_id)
+);
+
 -- Unknown values of enumerated fields, per day.
 CREATE TABLE rev_1.unknown_words (
     day timestamp with time zone NOT NULL,
@@ -1738,10 +1756,13 @@ ALTER TABLE control.schedule_history
 ALTER TABLE rev_1.activity_days
     ADD CHECK (tool_sums IS NOT NULL AND efficiency_sums IS NOT NULL) NOT VALID;
 
+ALTER TABLE rev_1.event_columns
+    ADD FOREIGN KEY (block_id) REFERENCES rev_1.event_blocks(id) ON DELETE CASCADE;
+
 ALTER TABLE rev_1.task_times
     ADD CHECK (reviewed_s = 0 OR reviewed_buckets IS NOT NULL) NOT VALID;
 
-CREATE OR REPLACE FUNCTION rev_1.advance_batch(p_log_id integer, p_epoch bigint, p_from bigint, p_to bigint, OUT o_noted_before timestamp with time zone, OUT o_duration_max_ms integer)
+CREATE OR REPLACE FUNCTION rev_1.advance_round(p_log_id integer, p_epoch bigint, p_from bigint, p_to bigint, OUT o_noted_before timestamp with time zone, OUT o_duration_max_ms integer)
  RETURNS record
  LANGUAGE plpgsql
 AS $function$

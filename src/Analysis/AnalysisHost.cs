@@ -3,14 +3,14 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Pipeline.Analysis.Cache;
+using Pipeline.Analysis.EventInputs;
 using Pipeline.Analysis.Http;
-using Pipeline.Analysis.NamedEvents;
 using Pipeline.Analysis.Python;
 using Pipeline.Analysis.Schedules;
 using Pipeline.Analysis.Schedules.Previews;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Settings;
-using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.EventQueries;
 using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis;
@@ -45,9 +45,9 @@ static class AnalysisHost
             .AddSingleton<MetricsReader>()
             .AddSingleton<MemberReader>()
             .AddSingleton<DurationReader>()
-            .AddSingleton<NamedEventReader>()
+            .AddSingleton<EventQueryReader>()
             .AddSingleton<StoredQueries>()
-            .AddSingleton<NamedEventInputs>()
+            .AddSingleton<EventQueryInputs>()
             .AddSingleton<StoredInputs>()
             .TryAddSingleton<StoredReadFaults>();
         services.AddSingleton<AnalysisMetrics>();

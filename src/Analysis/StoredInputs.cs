@@ -1,4 +1,4 @@
-using Pipeline.Analysis.NamedEvents;
+using Pipeline.Analysis.EventInputs;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Queries;
 
@@ -16,7 +16,7 @@ sealed class StoredInputs(
     MemberReader members,
     IPersonMerges merges,
     DurationReader durations,
-    NamedEventInputs namedEvents,
+    EventQueryInputs eventInputs,
     StoredQueries queries,
     TimeProvider clock
 )
@@ -53,13 +53,13 @@ sealed class StoredInputs(
 
     /// <summary>Whether a metric is a time series, and not one value per event or one row per user.</summary>
     public static bool HasBuckets(string metric) =>
-        metric is not (Durations or UserFeatures or NamedEventRequest.Values);
+        metric is not (Durations or UserFeatures or EventQueryRequest.Values);
 
     /// <summary>Estimates the number of values without querying the database.</summary>
     public static long EstimateValueCount(EventsInput input) =>
         input.Metric switch
         {
-            Durations or NamedEventRequest.Values => 10_000,
+            Durations or EventQueryRequest.Values => 10_000,
             UserFeatures => 100 * Features.Length,
             _ => (long)Math.Min(BucketsMax, EstimateLength(input) / EstimateLength(ParseBucketUnit(input))),
         };
@@ -73,7 +73,7 @@ sealed class StoredInputs(
         CancellationToken cancellationToken
     )
     {
-        var named = input.Name is null ? null : NamedEventRequest.CreateQuery(tenant, input);
+        var named = input.NameOrType is null ? null : EventQueryRequest.CreateQuery(tenant, input);
         if (named is null && input.ProjectId is null && (input.UserId is null || input.Metric == UserFeatures))
             throw Invalid(
                 "project_id",
@@ -96,7 +96,7 @@ sealed class StoredInputs(
         var edges = GetBucketEdges(window);
         var result = named is null
             ? await ReadWorkAsync(tenant, input, window, edges, requireKnown, cancellationToken)
-            : await namedEvents.ReadAsync(named, input, window, edges, requireKnown, cancellationToken);
+            : await eventInputs.ReadAsync(named, input, window, edges, requireKnown, cancellationToken);
         return result with { Events = result.Events with { Window = result.Events.Window ?? window } };
     }
 
@@ -296,11 +296,14 @@ sealed class StoredInputs(
         input.Bucket switch
         {
             null or "day" => BucketUnit.Day,
-            "minute" when input.Name is not null => BucketUnit.Minute,
+            "minute" when input.NameOrType is not null => BucketUnit.Minute,
             "hour" => BucketUnit.Hour,
             "week" => BucketUnit.Week,
             "month" => BucketUnit.Month,
-            _ => throw Invalid("bucket", "bucket must be hour, day, week or month. With name, it can also be minute."),
+            _ => throw Invalid(
+                "bucket",
+                "bucket must be hour, day, week or month. With name or type, it can also be minute."
+            ),
         };
 
     static TimeZoneInfo ParseTimeZone(string? name) =>

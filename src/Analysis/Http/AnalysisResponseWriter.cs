@@ -1,4 +1,4 @@
-using Pipeline.Analysis.NamedEvents;
+using Pipeline.Analysis.EventInputs;
 
 namespace Pipeline.Analysis.Http;
 
@@ -101,7 +101,7 @@ static class AnalysisResponseWriter
         if (metadata.Events?.Event is { } named)
         {
             json.WriteStartObject("event");
-            NamedEventRequest.WriteFields(json, named);
+            EventQueryRequest.WriteFields(json, named);
             json.WriteEndObject();
         }
         Write(json, metadata.Events?.Warnings ?? []);

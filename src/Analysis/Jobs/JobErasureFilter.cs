@@ -1,4 +1,4 @@
-using Pipeline.Analysis.NamedEvents;
+using Pipeline.Analysis.EventInputs;
 using Pipeline.Hosting.Http.Queries;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Redaction;
@@ -47,7 +47,7 @@ sealed class JobErasureFilter
     /// <summary>Returns the user whose erasure covers a request, if any.</summary>
     public static string? GetUser(AnalysisRequest request) =>
         request.Input is not EventsInput events ? null
-        : NamedEventRequest.HasFieldValues(events) ? AnyUser
+        : EventQueryRequest.HasFieldValues(events) ? AnyUser
         : events.UserId;
 
     /// <summary>Returns the users whose events a result was computed from, according to its metadata.</summary>
@@ -71,17 +71,17 @@ sealed class JobErasureFilter
     static bool HasFieldValues(JsonProperty field) =>
         (field.Name, field.Value.ValueKind) switch
         {
-            ("metric", JsonValueKind.String) => field.Value.ValueEquals(NamedEventRequest.Values),
+            ("metric", JsonValueKind.String) => field.Value.ValueEquals(EventQueryRequest.Values),
             (not ("filter" or "group_by" or "share"), _) => false,
             (_, JsonValueKind.Object) => !field
                 .Value.EnumerateObject()
-                .All(pair => NamedEventRequest.IsImpersonal(pair.Name)),
+                .All(pair => EventQueryRequest.IsImpersonal(pair.Name)),
             (_, JsonValueKind.Array) => !field.Value.EnumerateArray().All(item => IsImpersonal($"{item}")),
             _ => true,
         };
 
     static bool IsImpersonal(string keyOrFilter) =>
-        NamedEventRequest.IsImpersonal(KeyFilter.Parse(keyOrFilter) is { Key: not "" and var key } ? key : keyOrFilter);
+        EventQueryRequest.IsImpersonal(KeyFilter.Parse(keyOrFilter) is { Key: not "" and var key } ? key : keyOrFilter);
 
     /// <summary>
     /// Abandons each result that names a user who was erased during or after the job's submission. Call it in the

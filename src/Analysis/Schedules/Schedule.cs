@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Security.Cryptography;
-using Pipeline.Analysis.NamedEvents;
+using Pipeline.Analysis.EventInputs;
 using Pipeline.Metrics;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Schedules;
@@ -164,7 +164,7 @@ sealed record Schedule(
         if (Input.Event is null)
             json.WriteString("metric", Input.Metric);
         else
-            NamedEventRequest.WriteFields(json, Input.SelectEvents(run));
+            EventQueryRequest.WriteFields(json, Input.SelectEvents(run));
         if (projectId is not null)
             json.WriteString("project_id", projectId);
         if (userId is not null)

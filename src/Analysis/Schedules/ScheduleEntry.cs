@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Pipeline.Hosting.Yaml;
-using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.EventQueries;
 
 namespace Pipeline.Analysis.Schedules;
 
@@ -35,6 +35,7 @@ static class ScheduleEntry
             "least_days",
             "least_users",
             "name",
+            "type",
             "value",
             "filter",
             "group_by",
@@ -125,13 +126,15 @@ static class ScheduleEntry
 
     static ScheduleInput ReadSilence(YamlFields fields, YamlFields input)
     {
-        string[] allowed = ["silent_for", "name", "filter", "each", "project_id", "user_id", "window"];
+        string[] allowed = ["silent_for", "name", "type", "filter", "each", "project_id", "user_id", "window"];
         var unused = InputFields.Except(allowed).FirstOrDefault(input.Has)
             ?? Array.Find(["algorithm", "parameters", "points", "recent_buckets"], fields.Has);
-        if (unused is not null || !input.Has("name"))
+        if (unused is not null || !SelectsEvents(input))
             throw input.Error(
                 "silent_for",
-                unused is null ? "silent_for requires input.name." : $"silent_for can't be combined with {unused}."
+                unused is null
+                    ? "silent_for requires input.name or input.type."
+                    : $"silent_for can't be combined with {unused}."
             );
         var silentFor = ReadDuration(input, "silent_for");
         var window = input.Has("window") ? ReadDuration(input, "window") : TimeSpan.FromDays(7);
@@ -155,7 +158,7 @@ static class ScheduleEntry
         var groupKey = each == ScheduleFanOut.Group ? input.GetString("each") : null;
         var named = ReadEvent(input, groupKey);
         if (named is null && each == ScheduleFanOut.None && project is null && user is null)
-            throw input.Error("each", "one of the fields name, each, project_id and user_id is required.");
+            throw input.Error("each", "one of the fields name, type, each, project_id and user_id is required.");
         if (each is ScheduleFanOut.Project or ScheduleFanOut.User && user is not null)
             throw input.Error("user_id", "user_id can't be combined with each.");
         foreach (
@@ -199,7 +202,10 @@ static class ScheduleEntry
             "hour" => (TimeSpan.FromHours(1), StoredInputs.BucketsMax),
             null or "day" => (TimeSpan.FromDays(1), StoredInputs.BucketsMax),
             "week" => (TimeSpan.FromDays(7), StoredInputs.BucketsMax),
-            _ => throw fields.Error("bucket", "bucket must be hour, day or week. With name, it can also be minute."),
+            _ => throw fields.Error(
+                "bucket",
+                "bucket must be hour, day or week. With name or type, it can also be minute."
+            ),
         };
         if (input.Bucket is not null && input.HasNoBuckets)
             throw fields.Error("bucket", $"the metric {input.Metric} takes no bucket.");
@@ -208,32 +214,35 @@ static class ScheduleEntry
             : input;
     }
 
-    /// <summary>Reads the fields of a named event with the rules of a request.</summary>
+    static bool SelectsEvents(YamlFields input) => input.Has("name") || input.Has("type");
+
+    /// <summary>Reads the fields of a query of events with the rules of a request.</summary>
     static EventsInput? ReadEvent(YamlFields input, string? groupKey)
     {
-        if (!input.Has("name"))
+        if (!SelectsEvents(input))
             return groupKey is not null || EventFields.Any(input.Has)
                 ? throw input.Error(
                     "name",
-                    "value, filter, group_by, distinct, share, and each with a key require input.name."
+                    "value, filter, group_by, distinct, share, and each with a key require input.name or input.type."
                 )
                 : null;
         if (input.Has("least_users"))
-            throw input.Error("least_users", "least_users can't be combined with name.");
+            throw input.Error("least_users", "least_users can't be combined with name or type.");
         var json = new JsonObject
         {
+            ["value"] = input.GetValue("value"),
             ["filter"] = input.GetValue("filter"),
             ["group_by"] = input.GetValue("group_by"),
             ["share"] = input.GetValue("share"),
         };
-        foreach (var field in (string[])["name", "metric", "value", "distinct", "project_id", "user_id"])
+        foreach (var field in (string[])["name", "type", "metric", "distinct", "project_id", "user_id"])
             json[field] = input.GetString(field);
         var sample = $$$"""{"algorithm":"sum","input":{"events":{{{json.ToJsonString()}}} }}""";
         if (AnalysisRequestReader.Read(Encoding.UTF8.GetBytes(sample), out var request) is { } fault)
             throw input.Error(fault.Path.Split('/').ElementAtOrDefault(3) ?? "name", fault.Message);
         var named = (EventsInput)request!.Input!;
-        return groupKey is not null && (named.Conditions?.Count ?? named.Filter?.Count) >= NamedEventQuery.FiltersMax
-            ? throw input.Error("filter", $"filter and each take up to {NamedEventQuery.FiltersMax} keys together.")
+        return groupKey is not null && (named.Conditions?.Count ?? named.Filter?.Count) >= EventQuery.FiltersMax
+            ? throw input.Error("filter", $"filter and each take up to {EventQuery.FiltersMax} keys together.")
             : named;
     }
 
@@ -267,10 +276,10 @@ static class ScheduleEntry
             null => ScheduleFanOut.None,
             "project" => ScheduleFanOut.Project,
             "user" => ScheduleFanOut.User,
-            var key when key != "event_type" && NamedEventQuery.IsFilterKey(key) => ScheduleFanOut.Group,
+            var key when key != "event_type" && EventQuery.IsFilterKey(key) => ScheduleFanOut.Group,
             _ => throw input.Error(
                 "each",
-                "each must be project or user. With name, it can also be data.FIELD, tool, version, task_id or session_id."
+                "each must be project or user. With name or type, it can also be data.FIELD, team, tool, version, task_id or session_id."
             ),
         };
 

@@ -1,4 +1,4 @@
-using Pipeline.Analysis.NamedEvents;
+using Pipeline.Analysis.EventInputs;
 using Pipeline.Metrics;
 
 namespace Pipeline.Analysis.Schedules;
@@ -31,7 +31,7 @@ static class ScheduleFaults
         try
         {
             if (input.Event is { } named)
-                NamedEventRequest.CreateQuery(Topics.DefaultTenant, named);
+                EventQueryRequest.CreateQuery(Topics.DefaultTenant, named);
             return null;
         }
         catch (AnalysisException e)

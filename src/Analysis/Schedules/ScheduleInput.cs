@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Pipeline.Analysis.NamedEvents;
+using Pipeline.Analysis.EventInputs;
 using Pipeline.Hosting.Http.Queries;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Metrics;
@@ -63,7 +63,7 @@ sealed record ScheduleInput(
         UserId is not null
         || Each == ScheduleFanOut.User
         || Metric == StoredInputs.UserFeatures
-        || Event is not null && NamedEventRequest.HasFieldValues(EventsWithAllKeys);
+        || Event is not null && EventQueryRequest.HasFieldValues(EventsWithAllKeys);
 
     /// <summary>The named event, grouped by the keys that split it into jobs or columns.</summary>
     public EventsInput EventsWithAllKeys => Event! with { GroupBy = [.. EachKeys.Union(Event.GroupBy ?? [])] };
@@ -90,8 +90,8 @@ sealed record ScheduleInput(
             ? null
             : SHA256.HashData(
                 JsonSerializer.SerializeToUtf8Bytes<object?[]>([
-                    Event!.Name,
-                    NamedEventRequest.ReadConditions(Event).Select(filter => $"{filter}"),
+                    Event!.Type is null ? Event.Name : new[] { Event.Type, Event.Name },
+                    EventQueryRequest.ReadConditions(Event).Select(filter => $"{filter}"),
                     EachKeys,
                     ProjectId,
                     UserId,
@@ -109,11 +109,11 @@ sealed record ScheduleInput(
     /// <summary>Leaves out the values that may be personal data, because an erasure doesn't change the schedule.</summary>
     string Describe(Predicate<KeyFilter> showsNumber) =>
         Event is null ? Metric
-        : SilentFor is not null ? $"minutes since the last {Event.Name}"
-        : Metric == "count" ? $"count of {Event.Name}"
-        : Metric == "share" ? $"share of {DescribeShare(showsNumber)} in {Event.Name}"
-        : Metric == "distinct_count" ? $"distinct {Event.Distinct} of {Event.Name}"
-        : $"{Metric} of {Event.Value} of {Event.Name}";
+        : SilentFor is not null ? $"minutes since the last {Event.NameOrType}"
+        : Metric == "count" ? $"count of {Event.NameOrType}"
+        : Metric == "share" ? $"share of {DescribeShare(showsNumber)} in {Event.NameOrType}"
+        : Metric == "distinct_count" ? $"distinct {Event.Distinct} of {Event.NameOrType}"
+        : $"{Metric} of {string.Join(" and ", Event.Fields)} of {Event.NameOrType}";
 
     string DescribeShare(Predicate<KeyFilter> showsNumber) =>
         string.Join(
@@ -134,7 +134,14 @@ sealed record ScheduleInput(
         if (run is { GroupLabel: not null, GroupValue: null })
             return events with
             {
-                Conditions = [.. (events.Conditions ?? []).Union([$"{new KeyFilter(GroupKey!, "=", "null")}"])],
+                // Any other filter with = for this key would add its events to the group.
+                Conditions =
+                [
+                    .. (events.Conditions ?? []).Where(text =>
+                        KeyFilter.Parse(text) is not { Operator: "=" } filter || filter.Key != GroupKey
+                    ),
+                    $"{new KeyFilter(GroupKey!, "=", "null")}",
+                ],
             };
         if (run.GroupValue is { } group)
             return events with

@@ -4,8 +4,8 @@ using Pipeline.Analysis.Schedules.Judging;
 using Pipeline.Analysis.Schedules.Points;
 using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Hosting.Telemetry;
+using Pipeline.Sinks.EventQueries;
 using Pipeline.Sinks.Influx;
-using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Schedules;
 
 namespace Pipeline.Analysis.Schedules;
@@ -47,7 +47,7 @@ static class ScheduleServices
     /// <summary>Registers what runs and previews share.</summary>
     public static void AddScheduleJudges(this IServiceCollection services)
     {
-        services.TryAddSingleton<NamedEventReader>();
+        services.TryAddSingleton<EventQueryReader>();
         services.TryAddSingleton<ScheduleRegistry>();
         services.TryAddSingleton<ScheduledRuns>();
         services.TryAddSingleton<FieldCheck>();

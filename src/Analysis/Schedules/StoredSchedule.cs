@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Pipeline.Analysis.NamedEvents;
+using Pipeline.Analysis.EventInputs;
 using Pipeline.Hosting.Http.Queries;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Hosting.Yaml;
@@ -70,8 +70,8 @@ static class StoredSchedule
         );
 
     static IEnumerable<string?> GetValues(Schedule schedule, Predicate<KeyFilter> matches) =>
-        from filter in schedule.Input.Event is { } named ? NamedEventRequest.ReadConditions(named) : []
-        where !filter.IsComparison && !NamedEventRequest.IsImpersonal(filter.Key) && matches(filter)
+        from filter in schedule.Input.Event is { } named ? EventQueryRequest.ReadConditions(named) : []
+        where !filter.IsComparison && !EventQueryRequest.IsImpersonal(filter.Key) && matches(filter)
         select filter.Text;
 
     static string[] Normalize(IEnumerable<string?> values) =>

@@ -190,6 +190,11 @@ static class AnalysisInputReader
                 "tz" => input with { Zone = fields.ReadString(ref reader, 64) },
                 "skip_empty" => input with { SkipEmpty = fields.ReadBoolean(ref reader) },
                 "name" => input with { Name = fields.ReadString(ref reader, EventLimits.KeyCharactersMax) },
+                "type" => input with { Type = fields.ReadString(ref reader, EventLimits.KeyCharactersMax) },
+                "value" when reader.TokenType == JsonTokenType.StartArray => input with
+                {
+                    Values = ReadTexts(ref reader, fields.GetPath(name)) is [_, ..] keys ? keys : null,
+                },
                 "value" => input with { Value = fields.ReadString(ref reader, MaxKeyCharacters) },
                 "filter" when reader.TokenType is JsonTokenType.StartArray or JsonTokenType.String => input with
                 {
@@ -207,24 +212,25 @@ static class AnalysisInputReader
                     GroupBy = fields.ReadString(ref reader, MaxKeyCharacters) is { } key ? [key] : null,
                 },
                 _ => throw fields.UnknownField(
-                    "metric, project_id, user_id, from, to, days, bucket, tz, skip_empty, name, value, filter, group_by, distinct, share"
+                    "metric, project_id, user_id, from, to, days, bucket, tz, skip_empty, name, type, value, filter, group_by, distinct, share"
                 ),
             };
         if (
             input
-            is { Name: null }
-                and not { Value: null, Filter: null, Conditions: null, GroupBy: null, Distinct: null, Share: null }
+            is { NameOrType: null }
+                and not { Fields: [], Filter: null, Conditions: null, GroupBy: null, Distinct: null, Share: null }
         )
             throw JsonFields.Invalid(
                 $"{path}/name",
-                "value, filter, group_by, distinct and share require name, the name of an event."
+                "value, filter, group_by, distinct and share require name, the name of an event, or type."
             );
-        if (input is { Name: not null, Metric: "" })
+        if (input is { NameOrType: not null, Metric: "" })
             input = input with
             {
                 Metric =
                     input.Share is not null ? "share"
                     : input.Distinct is not null ? "distinct_count"
+                    : input.Values is not null ? "values"
                     : "count",
             };
         if (input.Metric.Length == 0)

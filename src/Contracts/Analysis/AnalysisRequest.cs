@@ -110,10 +110,22 @@ sealed record EventsInput(
     /// <summary>A custom event's name or an interaction's action. With it, the metric is a statistic, such as p95.</summary>
     public string? Name { get; init; }
 
-    /// <summary>The field of the named event to measure, such as <c>data.points</c>.</summary>
+    /// <summary>An event type, such as <c>annotation</c>. It selects events as <see cref="Name"/> does, or with it.</summary>
+    public string? Type { get; init; }
+
+    /// <summary>The name or else the type of the selected events. Null for a work metric.</summary>
+    public string? NameOrType => Name ?? Type;
+
+    /// <summary>The field to measure, such as <c>data.points</c>.</summary>
     public string? Value { get; init; }
 
-    /// <summary>The value that each key of the named event must have, as text.</summary>
+    /// <summary>Fields that become one column each. In JSON, this is <c>value</c> as a list.</summary>
+    public IReadOnlyList<string>? Values { get; init; }
+
+    /// <summary><see cref="Value"/> or <see cref="Values"/>.</summary>
+    public IReadOnlyList<string> Fields => Values ?? (Value is null ? [] : [Value]);
+
+    /// <summary>The value that each key must have, as text.</summary>
     public IReadOnlyDictionary<string, string>? Filter { get; init; }
 
     /// <summary>Filters as texts, such as <c>data.ms&gt;=1000</c>. In JSON, this is <c>filter</c> as a list.</summary>
@@ -125,7 +137,7 @@ sealed record EventsInput(
     /// <summary>For the metric <c>distinct_count</c>, the key whose different values are counted.</summary>
     public string? Distinct { get; init; }
 
-    /// <summary>The keys that split the named events into one column per group.</summary>
+    /// <summary>The keys that split the events into one column per group.</summary>
     public IReadOnlyList<string>? GroupBy { get; init; }
 }
 

@@ -52,6 +52,10 @@ static class EventTypes
     /// <summary>False for labels and custom events, which have no aggregates and no InfluxDB points.</summary>
     public static bool IsAggregated(this EventType type) => type is not (EventType.Label or EventType.Custom);
 
+    /// <summary>Whether <c>data.duration</c> is the event's duration.</summary>
+    public static bool HasDuration(this EventType type) =>
+        type is EventType.Annotation or EventType.TaskStatus or EventType.ToolEfficiency or EventType.UserInteraction;
+
     /// <summary>Reads only <c>event_type</c>, so it also works for oversized or invalid events.</summary>
     /// <returns><see cref="EventType.None"/> if the type is missing or unknown.</returns>
     public static EventType Peek(ReadOnlySpan<byte> json)

@@ -1,6 +1,6 @@
 using Pipeline.Features.Statistics.Completeness;
-using Pipeline.Features.Statistics.CustomEvents;
 using Pipeline.Features.Statistics.Efficiency;
+using Pipeline.Features.Statistics.Events;
 using Pipeline.Features.Statistics.Insights;
 using Pipeline.Features.Statistics.Outliers;
 using Pipeline.Features.Statistics.PayableHours;
@@ -11,7 +11,7 @@ using Pipeline.Features.Statistics.Timesheets;
 using Pipeline.Features.Statistics.ToolErrors;
 using Pipeline.Features.Statistics.UserActivity;
 using Pipeline.Features.Statistics.Workloads;
-using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.EventQueries;
 
 namespace Pipeline.Features.Statistics;
 
@@ -50,7 +50,7 @@ static class StatisticsFeature
         services.AddReader<WorkPatternReader>();
         services.AddReader<TimelineReader>();
         services.AddReader<ErrorMessageReader>();
-        services.AddReader<NamedEventReader>().AddReader<EventCompletenessCheck>();
+        services.AddReader<EventQueryReader>().AddReader<EventCompletenessCheck>();
         services.AddPerformance(configuration);
     }
 
@@ -71,6 +71,7 @@ static class StatisticsFeature
         if (routes.ServesOperators)
         {
             TenantSwitch.InteractionTexts.Map(routes.Audited);
+            ReadableTextEndpoints.Map(routes.Audited);
             TenantSwitch.CustomEventRows.Map(routes.Audited);
             ToolErrorsEndpoint.Map(routes.Audited);
         }

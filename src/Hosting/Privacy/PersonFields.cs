@@ -1,9 +1,15 @@
+using System.Collections.Frozen;
+
 namespace Pipeline.Hosting.Privacy;
 
 /// <summary>The dotted paths of fields that hold user ids and user names.</summary>
 sealed record PersonFields(byte[][] Ids, byte[][] Names)
 {
     public static readonly string[] IdNames = ["user_id", "userId", "assignee"];
+
+    static readonly FrozenSet<string>.AlternateLookup<ReadOnlySpan<char>> IdNameSet = IdNames
+        .ToFrozenSet(StringComparer.Ordinal)
+        .GetAlternateLookup<ReadOnlySpan<char>>();
 
     /// <summary>The person fields of an event, which match at any depth.</summary>
     public static readonly PersonFields InEvents = new(
@@ -18,5 +24,5 @@ sealed record PersonFields(byte[][] Ids, byte[][] Names)
     public static readonly PersonFields InAnalysisJobs = new(["input.events.user_id"u8.ToArray()], []);
 
     /// <summary>Whether an event's field holds a user id, such as <c>data.review.assignee</c>.</summary>
-    public static bool HoldsId(string path) => IdNames.Contains(path[(path.LastIndexOf('.') + 1)..]);
+    public static bool HoldsId(string path) => IdNameSet.Contains(path.AsSpan(path.LastIndexOf('.') + 1));
 }

@@ -42,7 +42,8 @@ sealed partial class CorsPolicies(IngestOptions options, AuthOptions auth) : ICo
                 "Date",
                 CompletenessHeaders.IsComplete,
                 CompletenessHeaders.Reasons,
-                CompletenessHeaders.MissingFields
+                CompletenessHeaders.MissingFields,
+                CompletenessHeaders.HiddenFields
             )
             .SetPreflightMaxAge(TimeSpan.FromHours(2));
         if (options.EffectiveAllowCredentials)

@@ -22,7 +22,16 @@ sealed class AuditFilter(AuditLog log) : IEndpointFilter
     static readonly string[] PersonalParameters = ["reason", "name"];
 
     /// <summary>Parameters that may name a person, or hold a key or an amount of pay.</summary>
-    static readonly string[] HiddenPrefixes = ["file_name", "sheet", "default_", "api_key", "expected_total", "filter"];
+    static readonly string[] HiddenPrefixes =
+    [
+        "file_name",
+        "sheet",
+        "default_",
+        "api_key",
+        "expected_total",
+        "filter",
+        "cursor",
+    ];
 
     public static string Operator(HttpContext http) =>
         http.Caller().Name is { Length: > 0 } name ? name

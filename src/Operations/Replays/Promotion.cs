@@ -184,6 +184,15 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
                 $"Replay {name} is still computing the states of annotation tasks, with {left} offsets to go. Try again later.",
                 isTransient: true
             );
+        if (
+            await session
+                .Command($"SELECT EXISTS (SELECT FROM {revision}.unbuilt_events)")
+                .SingleAsync<bool>(cancellationToken)
+        )
+            throw new PromotionRejectedException(
+                $"Replay {name} is still preparing its events from before the upgrade for queries. Try again later.",
+                isTransient: true
+            );
         return await FinishedErasuresAsync(session, cancellationToken);
     }
 

@@ -45,8 +45,8 @@ sealed class RetentionPass(
             if (isComplete)
                 status.Update(s => s with { RowsHeldBy = null });
             if (options.Rows is { } rows)
-                foreach (var sql in DeclaredDeletes(revisions))
-                    while (await session.Command(sql, now - rows).RunAsync(cancellationToken) == RetentionRule.StepRows)
+                foreach (var (sql, stepRows) in DeclaredDeletes(revisions))
+                    while (await session.Command(sql, now - rows).RunAsync(cancellationToken) == stepRows)
                         await Task.Delay(SlicePause, clock, cancellationToken);
             var slowest = now;
             foreach (var revision in revisions)
@@ -85,11 +85,14 @@ sealed class RetentionPass(
         return isComplete;
     }
 
-    IEnumerable<string> DeclaredDeletes(List<string> revisions) =>
-        catalog
-            .Tables.SelectMany(table => revisions.Select(r => table.Retention?.SqlFor(table.NameIn(r))))
-            .OfType<string>()
-            .Distinct();
+    IEnumerable<(string Sql, int? StepRows)> DeclaredDeletes(List<string> revisions) =>
+        (
+            from table in catalog.Tables
+            from revision in revisions
+            let sql = table.Retention?.SqlFor(table.NameIn(revision))
+            where sql is not null
+            select (sql, table.Retention!.StepRows)
+        ).Distinct();
 
     async Task<bool> DropWeeksAsync(
         WeekRetention weeks,

@@ -6,6 +6,7 @@ using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Replays;
 using Pipeline.Processors.Retention;
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.EventBlocks;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Days;
@@ -37,6 +38,8 @@ static class EventServices
         );
         services.AddDailyRollup(p => p.GetRequiredService<ProcessorsOptions>().DaysInterval);
         services.AddTaskFollower(p => p.GetRequiredService<ProcessorsOptions>().TaskTimesInterval);
+        services.AddSessions(BlockWorker.SessionsKey, commandTimeout: 300);
+        services.AddHostedService<BlockWorker>();
         services.AddHostedService<ConservationMonitor>().AddHostedService<ChecksumCleanupWorker>();
         services.AddHostedService<TopicTrimmer>().AddRetention();
         services.AddSingleton<PoisonRecords>().AddSingleton<LiveOutcomes>();

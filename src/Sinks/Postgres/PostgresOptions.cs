@@ -45,6 +45,13 @@ sealed class PostgresOptions : IValidatableObject
     /// <summary>How long one statement may take before it counts as failed. Default 30 s.</summary>
     public TimeSpan CommandTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// The memory in which Ingest, and a process that runs analyses, keeps the columns that queries of events have read.
+    /// A million events need about 10 MiB for each number field, and 2 MiB for each text with few values. Default 96.
+    /// </summary>
+    [Range(1, 1_000_000)]
+    public int BlockCacheMiB { get; set; } = 96;
+
     /// <summary>Whether the host updates the schema at startup. If false, run <c>--migrate</c>. Default true.</summary>
     public bool MigrateAtStart { get; set; } = true;
 

@@ -1,4 +1,5 @@
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.EventQueries;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Sinks.Postgres;
@@ -27,6 +28,7 @@ static class PostgresServices
         services
             .AddSingleton<DeadLetterCipher>()
             .AddSingleton<SchemaReady>()
+            .AddSingleton<BlockCache>()
             .AddSingleton<QueryFailureClassifier>()
             .AddSingleton(new SchemaRequirements(needsSessionState))
             .AddSingleton<SchemaUpdate>()

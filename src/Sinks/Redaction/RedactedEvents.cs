@@ -22,8 +22,6 @@ static class RedactedEvents
     const string Update = """
         WITH redacted AS (UPDATE events SET value = $4 WHERE log_id = $1 AND "offset" = $2 AND logged_at = $3
             RETURNING event_id, tenant),
-            named AS (UPDATE named_events SET numbers = numbers - 'assignee', texts = texts - 'assignee', shape = ~shape
-                WHERE log_id = $1 AND "offset" = $2 AND logged_at = $3),
             emptied AS (UPDATE event_ledger l SET digest = '' FROM redacted r
                 WHERE (l.event_id, l.tenant) = (r.event_id, r.tenant))
         INSERT INTO control.redacted_events SELECT * FROM redacted ON CONFLICT DO NOTHING

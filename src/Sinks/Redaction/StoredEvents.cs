@@ -84,12 +84,35 @@ static class StoredEvents
     /// <returns>Null if this version can't parse the event.</returns>
     public static StoredEvent? Read(NpgsqlDataReader reader, out EventFault fault)
     {
-        var value = reader.GetFieldValue<byte[]>(11);
         ParsedEvent parsed = default;
+        if (Parse(reader, version: null, ref parsed, out fault) is not { } row)
+            return null;
+        var task = TaskReference.Read(parsed, parsed.Text(row.Value));
+        row.DropValue();
+        return new StoredEvent(reader.GetInt32(0), row, task);
+    }
+
+    /// <summary>Keeps the event's bytes and data. The column <c>header</c> must follow the value.</summary>
+    /// <returns>Null if this version can't parse the event.</returns>
+    public static EventRow? ReadWithData(NpgsqlDataReader reader)
+    {
+        ParsedEvent parsed = default;
+        var version =
+            !reader.IsDBNull(12) && IngestHeader.TryParse(reader.GetFieldValue<byte[]>(12), out var header)
+                ? header!.Version
+                : null;
+        var row = Parse(reader, version, ref parsed, out _);
+        row?.LogId = reader.GetInt32(0);
+        return row;
+    }
+
+    static EventRow? Parse(NpgsqlDataReader reader, string? version, ref ParsedEvent parsed, out EventFault fault)
+    {
+        var value = reader.GetFieldValue<byte[]>(11);
         fault = EventParser.Parse(value, ref parsed);
         if (fault.Exists)
             return null;
-        var row = EventRowFactory.Create(
+        return EventRowFactory.Create(
             parsed,
             value,
             new EventContext(
@@ -105,11 +128,10 @@ static class StoredEvents
             {
                 UserId = reader.GetString(8),
                 ProjectId = reader.GetString(9),
+                Version = version,
                 IncreaseUs = reader.IsDBNull(10) ? null : reader.GetInt64(10),
             },
             Encoding.UTF8.GetString
         );
-        row.DropValue();
-        return new StoredEvent(reader.GetInt32(0), row, TaskReference.Read(parsed, parsed.Text(value)));
     }
 }

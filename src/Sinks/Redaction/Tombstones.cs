@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.DeadLetters;
-using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.EventBlocks;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Undo;
 
@@ -103,6 +103,14 @@ sealed class Tombstones
         return true;
     }
 
+    /// <summary>Reads the current version first.</summary>
+    public async Task RefreshAsync(NpgsqlConnection session, CancellationToken cancellationToken) =>
+        await RefreshAsync(
+            session,
+            await session.Command(ReadVersion).SingleAsync<long>(cancellationToken),
+            cancellationToken
+        );
+
     static async Task AddNextResultAsync(
         NpgsqlDataReader reader,
         Dictionary<(string Tenant, string Hash), List<Tombstone>> tombstones,
@@ -185,11 +193,11 @@ sealed class Tombstones
 
     /// <summary>Whether this field of another person's event has an id that an erasure covers.</summary>
     public bool Hides(EventRow row, string field, FieldValue value) =>
-        value.Text is { } id
+        value.Label is { } id
         && (
             PersonFields.HoldsId(field)
                 ? IsErased(row.Tenant, row.ReceivedAtUs, row.OccurredAtUs)(id)
-                : PersonIdFields.IsOtherText(field, value.Kind, id)
+                : BlockEditor.IsOtherText(field, value)
                     && Find(_erasures, row.Tenant, id)
                         ?.Exists(t => t.CoversOtherTexts && t.Covers(row.ReceivedAtUs, row.OccurredAtUs)) == true
         );

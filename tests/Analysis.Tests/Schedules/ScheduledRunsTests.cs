@@ -57,13 +57,11 @@ public sealed class ScheduledRunsTests
         bool isComplete = true
     ) =>
         (
-            await new ScheduledRuns(store.Pool, new PersonMerges(store.Pool)).SubmitAsync(
-                Styles,
-                isComplete,
-                Due,
-                [(Task(id), run)],
-                Cancellation
-            )
+            await new ScheduledRuns(
+                store.Pool,
+                new PersonMerges(store.Pool),
+                StoredBlocks.CreateReader(store.Pool)
+            ).SubmitAsync(Styles, isComplete, Due, [(Task(id), run)], Cancellation)
         )!;
 
     [Fact]
@@ -79,12 +77,11 @@ public sealed class ScheduledRunsTests
         Assert.Single(await SubmitAsync(store, "after", Run("ada")));
         Assert.Equal(
             ("p", "ada"),
-            await new ScheduledRuns(store.Pool, new PersonMerges(store.Pool)).ResolveIdsAsync(
-                "default",
-                "p",
-                "guest",
-                Cancellation
-            )
+            await new ScheduledRuns(
+                store.Pool,
+                new PersonMerges(store.Pool),
+                StoredBlocks.CreateReader(store.Pool)
+            ).ResolveIdsAsync("default", "p", "guest", Cancellation)
         );
     }
 
@@ -92,7 +89,7 @@ public sealed class ScheduledRunsTests
     public async Task Groups_that_were_read_before_an_erasure_finished_are_not_stored()
     {
         await using var store = await Store.MigratedAsync();
-        var runs = new ScheduledRuns(store.Pool, new PersonMerges(store.Pool));
+        var runs = new ScheduledRuns(store.Pool, new PersonMerges(store.Pool), StoredBlocks.CreateReader(store.Pool));
         var schedule = ScheduleFile.Parse(
             "- { name: s, algorithm: sum, cron: '0 4 * * *', input: { name: e, window: 7d, each: data.k } }",
             "schedules.yaml"
@@ -139,7 +136,7 @@ public sealed class ScheduledRunsTests
     public async Task One_of_many_processes_produces_a_run_and_another_takes_over_if_it_fails()
     {
         await using var store = await Store.MigratedAsync();
-        var runs = new ScheduledRuns(store.Pool, new PersonMerges(store.Pool));
+        var runs = new ScheduledRuns(store.Pool, new PersonMerges(store.Pool), StoredBlocks.CreateReader(store.Pool));
         (NewJob, ScheduledRun)[] both = [(Task("a"), Run()), (Task("b"), Run(project: "q"))];
         var seen = await System.Threading.Tasks.Task.WhenAll(
             Enumerable
@@ -309,7 +306,7 @@ public sealed class ScheduledRunsTests
         await AddAsync("p", "bert", 5, 10, 11);
         await AddAsync("p", "idle", 0, 10, 11, 12);
         await AddAsync("q", "anna", 5, 1, 2, 3, 13);
-        var runs = new ScheduledRuns(store.Pool, new PersonMerges(store.Pool));
+        var runs = new ScheduledRuns(store.Pool, new PersonMerges(store.Pool), StoredBlocks.CreateReader(store.Pool));
         static DateTime November(int day, int hour = 0) => new(2026, 11, day, hour, 0, 0, DateTimeKind.Utc);
         async Task<string> SubjectsAsync(
             int days,
@@ -359,7 +356,7 @@ public sealed class ScheduledRunsTests
     {
         await using var store = await Store.MigratedAsync();
         await MembersAsync(store, "anna", "bert");
-        var runs = new ScheduledRuns(store.Pool, new PersonMerges(store.Pool));
+        var runs = new ScheduledRuns(store.Pool, new PersonMerges(store.Pool), StoredBlocks.CreateReader(store.Pool));
         foreach (var user in (string?[])["anna", "bert", null])
             await SubmitAsync(store, user ?? "project", Run(user));
         var requests = new ErasureRequests(store.Pool);

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Pipeline.Hosting.Access;
+using Pipeline.Support;
 using Pipeline.Support.Http;
 
 namespace Pipeline.Ingest.Tests.Access;
@@ -177,7 +178,26 @@ public sealed class BoundKeyTests
     /// Anna works in atlas and cosmos, Ben in atlas and borealis, and Carl in borealis. Ben assigned and accepted Anna's
     /// task a/1. Task b is Ben's alone. Only the part that belongs to the given user and project is stored.
     /// </summary>
-    static Task StoreAsync(GuardedIngest ingest, string tenant, string? user, string? project) =>
+    static async Task StoreAsync(GuardedIngest ingest, string tenant, string? user, string? project)
+    {
+        await StoreWorkAsync(ingest, tenant, user, project);
+        foreach (
+            var (who, where) in await ingest.Database.RowsAsync(
+                "SELECT user_id, project_id FROM rev_1.members WHERE tenant = $1 ORDER BY 1, 2",
+                row => (row.GetString(0), row.GetString(1)),
+                tenant
+            )
+        )
+            await ingest.Database.InsertCustomEventAsync(
+                tenant,
+                who,
+                where,
+                $$"""{"name":"loaded","by":"{{who}}","{{where}}":true}"""
+            );
+        await ingest.Database.RebuildBlocksAsync();
+    }
+
+    static Task StoreWorkAsync(GuardedIngest ingest, string tenant, string? user, string? project) =>
         ingest.Database.RowsAsync(
             """
             WITH pairs AS (
@@ -193,9 +213,6 @@ public sealed class BoundKeyTests
                 SELECT 1, $1, u, p, at, 1, '', 'box', n, n, n, n * 1000000, 0, n, rpad(repeat('1', n), 270, '0')::bit(270), at, at
                 FROM pairs, LATERAL (SELECT timestamptz '2024-01-01T00:00Z' + n * interval '1 hour' AS at) t
             ), opened AS (INSERT INTO control.readable_custom_events VALUES ($1)
-            ), named AS (
-                INSERT INTO rev_1.named_events (bucket, occurred_at, received_at, logged_at, "offset", shape, log_id, event_type, numbers, texts, tenant, name, user_id, project_id)
-                SELECT '2024-01-01T12:00Z', '2024-01-01T12:00Z', now(), now(), n, n, hashtext($1), 9, '{}', jsonb_build_object('by', u, p, true), $1, 'loaded', u, p FROM pairs
             ), states AS (
                 INSERT INTO rev_1.task_states (tenant, project_id, task_id, since, state, user_id, assignee, submitted_by, annotated_s, reviewed_s)
                 SELECT $1, 'atlas', 'a/1', timestamptz '2024-01-01T12:00Z', 4, id, 'anna', 'anna', 60, CASE WHEN id IS NULL THEN 0 ELSE 20 END FROM ben

@@ -292,14 +292,13 @@ public sealed class BackupTests : IDisposable
     {
         await using var store = await Store.MigratedAsync();
         await using var other = await Store.EmptyAsync();
-        await store.ExecuteAsync(
-            """
-            INSERT INTO rev_1.named_events (bucket, occurred_at, received_at, logged_at, "offset", log_id, event_type,
-                tenant, name, user_id, project_id, shape, numbers, texts, has_all_fields)
-            VALUES (now(), now(), now(), now(), 0, 0, 9, 't', 'n', 'ann', 'p', 0, '{}',
-                '{"a.by": "old", "b.by": "new", "b.userId": "new"}', true)
-            """
+        await store.Database.InsertCustomEventAsync(
+            "t",
+            "ann",
+            "p",
+            """{"name":"n","a":{"by":"old"},"b":{"by":"new","userId":"new"}}"""
         );
+        await store.Database.RebuildBlocksAsync();
         foreach (var value in (string[])["older", "new"])
         {
             var json = $$$"""
@@ -332,9 +331,12 @@ public sealed class BackupTests : IDisposable
         await RestoreAsync(other);
 
         Assert.Equal(
-            ("""{"b.by": "new"}""", "new"),
             (
-                await other.Database.ValueAsync<string>("SELECT texts::text FROM rev_1.named_events"),
+                """{"user_id":{"0":"ann"},"project_id":{"0":"p"},"data.a":{"0":null},"data.b":{"0":null},"data.b.by":{"0":"new"}}""",
+                "new"
+            ),
+            (
+                await other.Database.ValueAsync<string>("SELECT rare::text FROM rev_1.event_blocks"),
                 await other.Database.ValueAsync<string>("SELECT string_agg(name, ' ') FROM control.stored_schedules")
             )
         );

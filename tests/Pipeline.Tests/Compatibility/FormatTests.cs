@@ -77,15 +77,15 @@ public sealed class FormatTests
         await pipeline.Database.RowsAsync("UPDATE pipeline.offsets SET topic = $1", _ => 0, pipeline.Topic.Name);
 
         await AssertRecordedAsync(ingest, format);
-        // Since format 5, interactions are stored so that they can be queried without a replay.
         Assert.Equal(
-            format is "format-2" or "format-3" or "format-4"
-                && await pipeline.Database.ValueAsync<bool>(
-                    "SELECT EXISTS (SELECT FROM pipeline.events WHERE event_type = 4)"
-                ),
-            $"{await StatisticsApiTests.QueryAsync(ingest, "stats/events")}".Contains(
-                "replay_needed",
-                StringComparison.Ordinal
+            await pipeline.Database.ValueAsync<long>(
+                """
+                SELECT count(*) FROM pipeline.events
+                WHERE event_type <> 8 AND (event_type, convert_from(value, 'UTF8')::json #>> '{data,action}') IS DISTINCT FROM (4, 'heartbeat')
+                """
+            ),
+            await pipeline.Database.ValueAsync<long>(
+                $"SELECT sum(events) FROM {await pipeline.Database.ValueAsync<string>("SELECT revision FROM control.live")}.event_blocks"
             )
         );
         await pipeline.Conservation.AssertAlwaysZeroAsync();
@@ -110,6 +110,7 @@ public sealed class FormatTests
         await folder.RestoreAsync(file);
 
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.conversions"));
+        await pipeline.Database.BuildBlocksAsync();
         await pipeline.Database.RowsAsync("UPDATE pipeline.offsets SET topic = $1", _ => 0, pipeline.Topic.Name);
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
         if (format == "format-1")
@@ -325,6 +326,7 @@ public sealed class FormatTests
         // Only migrate: running processors would apply retention, so the result would depend on today's date.
         var (exitCode, output) = await pipeline.CommandAsync("Processors", ["--migrate"]);
         Assert.True(exitCode == 0, output);
+        await pipeline.Database.BuildBlocksAsync();
         return await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
     }
 

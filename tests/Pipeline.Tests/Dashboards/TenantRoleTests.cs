@@ -109,9 +109,9 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
         Assert.Equal(["false"], await TextsAsync(session, privileges));
         await AssertDeniedAsync(
             tenantDataSource,
-            "SELECT pipeline.internal_event_fields('default', now(), now(), '{}', NULL)"
+            "SELECT pipeline.internal_event_fields('default', now(), now(), '{9}', NULL, '{}', 1)"
         );
-        await AssertDeniedAsync(tenantDataSource, "SELECT * FROM rev_1.named_events");
+        await AssertDeniedAsync(tenantDataSource, "SELECT * FROM rev_1.event_blocks");
     }
 
     /// <summary>

@@ -34,9 +34,7 @@ public sealed class SilenceTests
         eves["user_id"] = "eve";
         await hosts.SendAsync(Event("beat", 26, "'sensor':'dead'"), Event("beat", 28, "'sensor':'retired'"), eves);
         await hosts.Pipeline.WaitUntilStoredAsync();
-        await hosts.ExecuteAsync(
-            "UPDATE rev_1.named_events SET bucket = bucket - interval '480 hours', occurred_at = occurred_at - interval '480 hours'"
-        );
+        await ChangeEventsAsync("UPDATE rev_1.events SET occurred_at = occurred_at - interval '480 hours'");
         await hosts.PutAsync("stops", Stops("beat"));
         Assert.Equal("no_data", await hosts.StateAsync("stops"));
         // The schedule was created when those events were new, and the processors were down since.
@@ -60,18 +58,24 @@ public sealed class SilenceTests
         Assert.Equal(1, await hosts.Pipeline.CountAsync("control.schedules, unnest(dismissed)"));
 
         // From here on, retention has left only the schedule to know the sender.
-        await hosts.ExecuteAsync("DELETE FROM rev_1.named_events WHERE occurred_at < now() - interval '10 days'");
+        await ChangeEventsAsync("DELETE FROM rev_1.events WHERE occurred_at < now() - interval '10 days'");
         await hosts.PutAsync("stops", Stops("beat", "3h"));
         Assert.Equal("data.sensor=dead", await FiringAsync(hosts, "stops"));
         await hosts.SendAsync(Event("beat", 0, "'sensor':['a','b']"));
         await hosts.RunAsync("stops");
         Assert.Equal("failing", await hosts.StateAsync("stops"));
-        await hosts.ExecuteAsync("DELETE FROM rev_1.named_events WHERE texts -> 'sensor' = 'null'");
+        await ChangeEventsAsync("DELETE FROM rev_1.events WHERE strpos(packed, '[') > 0");
         await hosts.RunAsync("stops");
         Assert.Equal(
             ("data.sensor=dead", "firing"),
             (await FiringAsync(hosts, "stops"), await hosts.StateAsync("stops"))
         );
+
+        async Task ChangeEventsAsync(string sql)
+        {
+            await hosts.ExecuteAsync(sql);
+            await hosts.Pipeline.Database.RebuildBlocksAsync();
+        }
     }
 
     [Fact]

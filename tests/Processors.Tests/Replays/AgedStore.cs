@@ -200,12 +200,12 @@ sealed class AgedStore : IAsyncDisposable
     }
 
     /// <summary>Drops the weeks that had ended by then, as retention does.</summary>
-    public async Task DropWeeksAsync(DateTime until)
+    public async Task DropWeeksAsync(DateTime until, string revision = "rev_1")
     {
         await using var session = await _store.Sessions.OpenConnectionAsync(Cancellation);
         var weeks = new WeekRetention(session);
-        foreach (var week in await weeks.EndedByAsync("rev_1", until, Cancellation))
-            Assert.Equal(WeekDrop.Dropped, await weeks.TryDropAsync("rev_1", week, Cancellation));
+        foreach (var week in await weeks.EndedByAsync(revision, until, Cancellation))
+            Assert.Equal(WeekDrop.Dropped, await weeks.TryDropAsync(revision, week, Cancellation));
     }
 
     /// <summary>Requests a replay and prepares it, as the replay worker does.</summary>

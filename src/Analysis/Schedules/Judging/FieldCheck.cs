@@ -1,12 +1,11 @@
-using Pipeline.Analysis.NamedEvents;
+using Pipeline.Analysis.EventInputs;
 using Pipeline.Analysis.Schedules.Running;
-using Pipeline.Hosting.Http.Queries;
-using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.EventQueries;
 using Pipeline.Sinks.Schedules;
 
 namespace Pipeline.Analysis.Schedules.Judging;
 
-/// <param name="HasEvents">Whether the window has events with the name, whatever their fields.</param>
+/// <param name="HasEvents">Whether the window has events with the name or type, whatever their fields.</param>
 /// <param name="Faults">
 /// Why a subject's events can't be judged. <see cref="Subject.Whole"/> stands for all subjects.
 /// </param>
@@ -20,10 +19,10 @@ sealed record FieldFindings(bool HasEvents, Dictionary<Subject, string> Faults)
 }
 
 /// <summary>
-/// Checks that named events still have the fields that a schedule reads. Its jobs can't tell: to an algorithm, a
+/// Checks that events still have the fields that a schedule reads. Its jobs can't tell: to an algorithm, a
 /// renamed field looks like a quiet day.
 /// </summary>
-sealed class FieldCheck(NamedEventReader reader)
+sealed class FieldCheck(EventQueryReader reader)
 {
     public async Task<FieldFindings> CheckAsync(
         Schedule schedule,
@@ -34,21 +33,21 @@ sealed class FieldCheck(NamedEventReader reader)
     {
         var all = await CreateQueryAsync(schedule, due, cancellationToken);
         var edges = all.Scope.Edges;
-        var named = new NamedEventQuery(all.Scope, all.Name)
-        {
-            Filters = [.. all.Filters.Where(f => f.Key == "event_type")],
-        };
+        var named = all.WithoutKeys() with { Types = all.FilteredTypes };
         if ((await reader.ReadSeriesAsync(named, cancellationToken)).Count == 0)
             return new(HasEvents: false, []);
-        if (all.EventType != "custom" && (await reader.ReadGapsAsync(all, cancellationToken)).HasHiddenTexts)
-            return new(HasEvents: true, new() { [Subject.Whole] = NamedEventInputs.HiddenTexts });
+        if (
+            all.FilteredTypes is not [EventType.Custom]
+            && (await reader.ReadGapsAsync(all, cancellationToken)).HiddenKeys.Count > 0
+        )
+            return new(HasEvents: true, new() { [Subject.Whole] = EventQueryInputs.HiddenTexts });
         var recentFrom = GetRecentFrom(schedule, due, previousDue);
         if (await FindArrayAsync(schedule, recentFrom, all, cancellationToken) is { } array)
             return new(HasEvents: true, new() { [Subject.Whole] = array });
 
         var findings = new FieldFindings(HasEvents: true, []);
         foreach (
-            var use in all.KeyUses.Where(use => use.Parameter != "value" && NamedEventQuery.IsField(use.Key)).Distinct()
+            var use in all.KeyUses.Where(use => use.Parameter != "value" && EventQuery.IsField(use.Key)).Distinct()
         )
         {
             var buckets = await reader.ReadSeriesAsync(named with { Value = use.Key }, cancellationToken);
@@ -74,22 +73,29 @@ sealed class FieldCheck(NamedEventReader reader)
                 return new(HasEvents: true, new() { [Subject.Whole] = fault });
             findings = findings with
             {
-                LostGroupKey = (NamedEventSubjects.CreateRun(schedule, due, all, [null]).Subject, fault),
+                LostGroupKey = (EventQuerySubjects.CreateRun(schedule, due, all, [null]).Subject, fault),
             };
         }
-        if (all.Value is null || !NamedEventRequest.NeedsValue(schedule.Input.Metric))
-            return findings;
-        var rows = await reader.ReadSeriesAsync(all with { GroupBy = schedule.Input.EachKeys }, cancellationToken);
-        foreach (
-            var group in rows.Where(row => !row.IsOther)
-                .GroupBy(row => NamedEventSubjects.CreateRun(schedule, due, all, row.Keys!).Subject)
-        )
-            // Events that lack both the grouping field and the value are of another kind.
-            if (
-                !(group.First().Keys is [null] && group.All(row => row.Missing == row.Count))
-                && FindFault(new("value", all.Value), [.. group]) is { } fault
+        foreach (var field in all.Values)
+        {
+            var bySubject = all with
+            {
+                Value = field,
+                GroupBy = schedule.Input.EachKeys,
+                Groups = EventQuery.GroupsMax,
+            };
+            var rows = await reader.ReadSeriesAsync(bySubject, cancellationToken);
+            foreach (
+                var group in rows.Where(row => !row.IsOther)
+                    .GroupBy(row => EventQuerySubjects.CreateRun(schedule, due, all, row.Keys!).Subject)
             )
-                findings.Faults[group.Key] = fault;
+                // Events that lack both the grouping field and the value are of another kind.
+                if (
+                    !(group.First().Keys is [null] && group.All(row => row.Missing == row.Count))
+                    && FindFault(new("value", field), [.. group]) is { } fault
+                )
+                    findings.Faults[group.Key] = fault;
+        }
         return findings;
     }
 
@@ -115,12 +121,12 @@ sealed class FieldCheck(NamedEventReader reader)
     async Task<string?> FindArrayAsync(
         Schedule schedule,
         DateTime recentFrom,
-        NamedEventQuery query,
+        EventQuery query,
         CancellationToken cancellationToken
     )
     {
         var keys = query.KeyUses.Where(use => !use.IsNullTest).Select(use => use.Key);
-        foreach (var key in keys.Where(NamedEventQuery.IsField).Distinct())
+        foreach (var key in keys.Where(EventQuery.IsField).Distinct())
             if (
                 await reader.ReadLastArrayAsync(query, key, cancellationToken) is ({ } array, var plain)
                 // A chart shows these events in the group (none), but that group's job doesn't get them.
@@ -131,10 +137,10 @@ sealed class FieldCheck(NamedEventReader reader)
     }
 
     /// <summary>Returns the query of the schedule's window, with all keys that it reads.</summary>
-    async Task<NamedEventQuery> CreateQueryAsync(Schedule schedule, DateTime due, CancellationToken cancellationToken)
+    async Task<EventQuery> CreateQueryAsync(Schedule schedule, DateTime due, CancellationToken cancellationToken)
     {
         var (from, to) = schedule.GetWindow(due);
-        var query = NamedEventRequest.CreateQuery(schedule.Tenant, schedule.Input.Event!);
+        var query = EventQueryRequest.CreateQuery(schedule.Tenant, schedule.Input.Event!);
         List<DateTime> edges = schedule.Input.SilentFor is null
             ? [.. schedule.EnumerateBuckets(schedule.GetBucketBefore(from, 0)).TakeWhile(start => start < to), to]
             : [from, to.AddMinutes(1)];
@@ -144,16 +150,16 @@ sealed class FieldCheck(NamedEventReader reader)
             Scope = query.Scope with { Edges = edges },
         };
         // Anyone with a public key can send an interaction with the name of a custom event.
-        return query.EventType is null && await reader.IsCustomAsync(query, cancellationToken)
+        return query.FilteredTypes.Length > 1 && await reader.IsCustomAsync(query, cancellationToken)
             ? query with
             {
-                Filters = [.. query.Filters, new KeyFilter("event_type", "=", "custom")],
+                Types = [EventType.Custom],
             }
             : query;
     }
 
     /// <param name="buckets">The buckets that have events, oldest first.</param>
-    static string? FindFault(KeyUse use, List<NamedEventGroup> buckets)
+    static string? FindFault(KeyUse use, List<EventGroup> buckets)
     {
         var lastWithField = buckets.FindLastIndex(bucket => bucket.Missing < bucket.Count);
         if (lastWithField < 0)

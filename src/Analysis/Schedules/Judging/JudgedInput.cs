@@ -26,8 +26,7 @@ sealed class JudgedInput(JsonElement metadata)
     public string Warnings =>
         string.Concat(
             from warning in GetItems(metadata, "warnings")
-            where
-                $"{Get(warning, "code")}" is "hidden_texts" or "events_expired" or "replay_needed" or "too_many_fields"
+            where $"{Get(warning, "code")}" is "hidden_texts" or "events_expired" or "too_many_fields"
             select $" {Get(warning, "message")}"
         );
 

@@ -1,4 +1,4 @@
-using Pipeline.Analysis.NamedEvents;
+using Pipeline.Analysis.EventInputs;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Schedules;
 
@@ -80,7 +80,7 @@ static class LateAnomalies
     static double? GetEmptyValue(ScheduleInput input) =>
         input.Event is null
             ? MetricCatalog.Find(input.Metric)?.Of(new(new WorkSums(), default(TimeSums)))
-            : NamedEventSeries.GetEmptyValue(input.Metric);
+            : EventQuerySeries.GetEmptyValue(input.Metric);
 
     static IEnumerable<DateTime> GetTimes(IEnumerable<InputRow> rows) =>
         rows.Select(row => row.Time).OfType<DateTime>();

@@ -70,7 +70,7 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
             JudgedInput.ToNumber(JudgedInput.Get(result, "high"))
         );
         // The events without the grouping field are no sender, so their absence is normal.
-        if (schedule.Input.GroupKey is { } key && job.Subject.Group == NamedEventSubjects.Label(key, null))
+        if (schedule.Input.GroupKey is { } key && job.Subject.Group == EventQuerySubjects.Label(key, null))
             anomalies.RemoveAll(row => row.Value == 0 && schedule.Input.Metric is "count" or "sum" or "distinct_count");
         var users = anomalies.Where(row => row.UserId is not null).DistinctBy(row => row.UserId).ToList();
         var recent = anomalies.FindAll(row => row.UserId is null && !(row.Time < _recentFrom));

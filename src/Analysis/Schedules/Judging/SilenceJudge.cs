@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using Pipeline.Analysis.NamedEvents;
+using Pipeline.Analysis.EventInputs;
 using Pipeline.Analysis.Schedules.Running;
-using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.EventQueries;
 using Pipeline.Sinks.Schedules;
 
 namespace Pipeline.Analysis.Schedules.Judging;
@@ -12,7 +12,7 @@ namespace Pipeline.Analysis.Schedules.Judging;
 sealed record Silence(Subject Subject, DateTime From, DateTime? To);
 
 /// <summary>Judges a schedule with <c>silent_for</c> by the time of each group's newest event.</summary>
-sealed class SilenceJudge(NamedEventReader reader, FieldCheck fields, RunJudge runs)
+sealed class SilenceJudge(EventQueryReader reader, FieldCheck fields, RunJudge runs)
 {
     /// <summary>This many silent groups, and as many others, get a state of their own. The rest are counted.</summary>
     public const int GroupsMax = 1000;
@@ -117,7 +117,7 @@ sealed class SilenceJudge(NamedEventReader reader, FieldCheck fields, RunJudge r
     {
         var limit = schedule.Input.SilentFor!.Value;
         var query = CreateQuery(schedule, new SenderWatch(due).GetStart(schedule, due), now);
-        await foreach (var (keys, from, to) in reader.ReadPausesAsync(query, limit, cancellationToken))
+        foreach (var (keys, from, to) in await reader.ReadPausesAsync(query, limit, cancellationToken))
             if (
                 !keys.Contains(null)
                 && (to is null ? IsSilent(schedule, from, due) : schedule.Due.GetNextOccurrence(from + limit) < to)
@@ -127,14 +127,14 @@ sealed class SilenceJudge(NamedEventReader reader, FieldCheck fields, RunJudge r
 
     static bool IsSilent(Schedule schedule, DateTime last, DateTime due) => due - last > schedule.Input.SilentFor;
 
-    static NamedEventQuery CreateQuery(Schedule schedule, DateTime from, DateTime to)
+    static EventQuery CreateQuery(Schedule schedule, DateTime from, DateTime to)
     {
-        var query = NamedEventRequest.CreateQuery(schedule.Tenant, schedule.Input.Event!);
+        var query = EventQueryRequest.CreateQuery(schedule.Tenant, schedule.Input.Event!);
         return query with { GroupBy = schedule.Input.EachKeys, Scope = query.Scope with { Edges = [from, to] } };
     }
 
-    static Subject GetSubject(Schedule schedule, NamedEventQuery query, string?[] keys) =>
-        NamedEventSubjects.CreateRun(schedule, default, query, keys).Subject;
+    static Subject GetSubject(Schedule schedule, EventQuery query, string?[] keys) =>
+        EventQuerySubjects.CreateRun(schedule, default, query, keys).Subject;
 
     /// <param name="chart">The group's chart of the previous run, which gets one more point.</param>
     static GroupState Judge(Schedule schedule, DateTime due, Subject subject, DateTime last, ScheduleChart? chart)
@@ -142,7 +142,7 @@ sealed class SilenceJudge(NamedEventReader reader, FieldCheck fields, RunJudge r
         var (minutes, limit) = ((due - last).TotalMinutes, schedule.Input.SilentFor!.Value.TotalMinutes);
         var summary = string.Create(
             CultureInfo.InvariantCulture,
-            $"The newest {schedule.Input.Event!.Name}{subject.Describe()} occurred at {last:yyyy-MM-dd HH:mm} UTC, over {limit} minutes before the run"
+            $"The newest {schedule.Input.Event!.NameOrType}{subject.Describe()} occurred at {last:yyyy-MM-dd HH:mm} UTC, over {limit} minutes before the run"
         );
         var state = IsSilent(schedule, last, due)
             ? new GroupState(subject, ScheduleState.Firing, $"{summary}.")

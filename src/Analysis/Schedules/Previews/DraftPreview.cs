@@ -1,7 +1,7 @@
 using Pipeline.Analysis.Schedules.Judging;
 using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Hosting.Http;
-using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.EventQueries;
 using Pipeline.Sinks.Schedules;
 
 namespace Pipeline.Analysis.Schedules.Previews;
@@ -50,7 +50,7 @@ sealed class DraftPreview(PreviewRunner runner, SilenceJudge silence, TimeProvid
             (due, now),
             watch: null,
             projectId: null,
-            NamedEventQuery.GroupsMax,
+            EventQuery.GroupsDefault,
             cancellationToken
         );
         var isSilence = schedule.Input.SilentFor is not null;

@@ -1,8 +1,10 @@
 using System.Buffers;
+using Pipeline.Analysis.EventInputs;
 using Pipeline.Analysis.Http;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Schedules.Judging;
 using Pipeline.Analysis.Schedules.Running;
+using Pipeline.Sinks.EventQueries;
 
 namespace Pipeline.Analysis.Schedules.Previews;
 
@@ -24,6 +26,7 @@ sealed class PreviewRunner(
     AlgorithmRegistry registry,
     AlgorithmRunner runner,
     StoredInputs inputs,
+    EventQueryReader events,
     TimeProvider clock
 )
 {
@@ -46,6 +49,8 @@ sealed class PreviewRunner(
         var (due, now) = time;
         if (ScheduleFaults.Find(schedule, due) is { } reason)
             return new(Verdict.Failure(reason), [], 0);
+        if (schedule.Input.Event is not null && await events.HasUnbuiltAsync(cancellationToken))
+            return new(Verdict.Failure(EventQueryInputs.Unbuilt), [], 0);
         if (schedule.Input.SilentFor is not null)
             return new(
                 await silence.JudgeAsync(schedule, due, now, watch ?? new(due), [], null, cancellationToken),

@@ -1,4 +1,4 @@
-using Pipeline.Analysis.NamedEvents;
+using Pipeline.Analysis.EventInputs;
 using Pipeline.Analysis.Schedules.Judging;
 using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Hosting.Http;
@@ -124,7 +124,7 @@ sealed class SchedulePreview(
         catch (AnalysisException e)
         {
             // The jobs report the other errors.
-            return e.Fault is { Reason: AnalysisFaultCode.InvalidInput, Message: not NamedEventInputs.HiddenTexts }
+            return e.Fault is { Reason: AnalysisFaultCode.InvalidInput, Message: not EventQueryInputs.HiddenTexts }
                 ? e.Fault
                 : null;
         }

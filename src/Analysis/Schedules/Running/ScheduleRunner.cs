@@ -1,5 +1,6 @@
 using Pipeline.Analysis.Native;
 using Pipeline.Analysis.Schedules.Judging;
+using Pipeline.Sinks.EventQueries;
 using Pipeline.Sinks.Schedules;
 
 namespace Pipeline.Analysis.Schedules.Running;
@@ -10,6 +11,7 @@ sealed class ScheduleRunner(
     ScheduleStates states,
     ScheduleList list,
     EventBacklog backlog,
+    EventQueryReader events,
     ScheduledJobSubmitter submitter,
     RunJobs jobs,
     RunJudge judge,
@@ -87,6 +89,13 @@ sealed class ScheduleRunner(
                 ? "The run is waiting for an erasure to finish."
                 : "The run is waiting for its events to be stored.";
             return await ReportIfStalledAsync(row, wait.Since, reason, cancellationToken);
+        }
+        // A run also reads what came before its window, and would mistake unbuilt events for a silence.
+        if (schedule.Input.Event is not null && await events.HasUnbuiltAsync(cancellationToken))
+        {
+            const string Unbuilt =
+                "The run is waiting for the events from before the upgrade to be prepared for queries.";
+            return await ReportIfStalledAsync(row, wait.Since, Unbuilt, cancellationToken);
         }
         if (isSilence)
             return await JudgeAsync(schedule, row, hasTimeout: false, cancellationToken);

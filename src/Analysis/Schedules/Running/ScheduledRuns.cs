@@ -1,5 +1,5 @@
 using Pipeline.Sinks.AnalysisJobs;
-using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.EventQueries;
 using Pipeline.Sinks.Queries;
 using Pipeline.Sinks.Redaction;
 
@@ -13,7 +13,7 @@ namespace Pipeline.Analysis.Schedules.Running;
 sealed record ScheduleSubjectFilter(string Tenant, string? ProjectId, int MinDays, int MinUsers, bool EachUser);
 
 /// <summary>The jobs that schedules created. Each run has one row, however many processes submit it.</summary>
-sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges)
+sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges, EventQueryReader events)
 {
     const int BatchSize = 500;
 
@@ -36,7 +36,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges)
                 group_value, group_label, run_id, true, @isComplete, @metric, @bucket::text, @timeZone, @rowPoints, @aheadPoints
             FROM given g
             WHERE user_id IS NULL
-                OR (@isNamedEvent OR EXISTS (
+                OR (@isEventQuery OR EXISTS (
                     SELECT FROM member m WHERE m.tenant = g.tenant AND m.user_id = g.user_id
                         AND (g.project_id IS NULL OR m.project_id = g.project_id)))
                 AND NOT EXISTS (
@@ -128,11 +128,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges)
     {
         var input = schedule.Input;
         if (input.Event is not null)
-            return await new NamedEventSubjects(new NamedEventReader(database)).FindAsync(
-                schedule,
-                due,
-                cancellationToken
-            );
+            return await new EventQuerySubjects(events).FindAsync(schedule, due, cancellationToken);
         if (input.Each == ScheduleFanOut.None)
             return
             [
@@ -191,10 +187,10 @@ sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges)
         var users = runs.Select(r => r.Run.UserId).OfType<string>().Distinct();
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
-        var isNamedEvent = schedule.Input.Event is not null;
+        var isEventQuery = schedule.Input.Event is not null;
         // Named events have no member rows to lock.
         if (
-            isNamedEvent
+            isEventQuery
             && schedule.Input.IsPersonal
             && await WasErasedSinceAsync(session, schedule.Tenant, readAt, cancellationToken)
         )
@@ -216,7 +212,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges)
                 groupLabels = runs.Column(r => r.Run.GroupLabel),
                 runIds = runs.Column(r => r.Run.RunId),
                 idsOfPeople = JsonSerializer.Serialize(users.ToDictionary(id => id, people.IdsOf)),
-                isNamedEvent,
+                isEventQuery,
                 isComplete,
                 metric = schedule.Input.MetricLabel,
                 bucket = schedule.BucketName,

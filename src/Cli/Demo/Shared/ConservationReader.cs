@@ -120,8 +120,8 @@ sealed class ConservationReader(
         await using var connection = await _source.OpenConnectionAsync(cancellationToken);
         var revision = await ReadLiveRevisionAsync(connection, cancellationToken);
         var count = $"""
-            SELECT count(*) + (SELECT count(*) FROM pipeline.labels)
-            FROM {revision}.named_events WHERE event_type = {EventType.Custom:D}
+            SELECT coalesce(sum(events), 0) + (SELECT count(*) FROM pipeline.labels)
+            FROM {revision}.event_blocks WHERE event_type = {EventType.Custom:D}
             """;
         return await CountAsync(connection, count, cancellationToken);
     }

@@ -1050,12 +1050,14 @@ export interface components {
         EventList: {
             window: components["schemas"]["ReportWindow"];
             events: components["schemas"]["SeenEvent"][];
+            types: components["schemas"]["SeenEvent"][];
             has_more: boolean;
             is_complete: boolean;
             incomplete_reasons: components["schemas"]["IncompleteReason"][];
         };
         EventRows: {
-            name: string;
+            name: null | string;
+            type: null | string;
             window: components["schemas"]["ReportWindow"];
             rows: components["schemas"]["SingleEvent"][];
             next_cursor: null | string;
@@ -1066,11 +1068,13 @@ export interface components {
                 [key: string]: string;
             };
             missing_fields: string[];
+            hidden_fields: string[];
             is_complete: boolean;
             incomplete_reasons: components["schemas"]["IncompleteReason"][];
         };
         EventSeries: {
-            name: string;
+            name: null | string;
+            type: null | string;
             window: components["schemas"]["ReportWindow"];
             buckets: string[];
             rows: components["schemas"]["EventSeriesRow"][];
@@ -1081,6 +1085,7 @@ export interface components {
                 [key: string]: string;
             };
             missing_fields: string[];
+            hidden_fields: string[];
             is_complete: boolean;
             incomplete_reasons: components["schemas"]["IncompleteReason"][];
         };
@@ -2158,7 +2163,7 @@ export interface components {
             fields: components["schemas"]["SeenField"][];
             has_more_fields: boolean;
             has_hidden_texts: boolean;
-            needs_replay: boolean;
+            hidden_fields: string[];
         };
         SeenField: {
             name: string;
@@ -2189,6 +2194,7 @@ export interface components {
             version: null | string;
             task_id: null | string;
             session_id: null | string;
+            event_id: string;
             data: components["schemas"]["JsonElement"];
         };
         SpaceForecast: {
@@ -2922,6 +2928,7 @@ export interface operations {
                 user_id?: string;
                 project_id?: string;
                 tool?: string;
+                type?: string;
                 to?: string;
                 days?: number;
                 period?: string;
@@ -2941,6 +2948,8 @@ export interface operations {
             query?: {
                 value?: string;
                 group_by?: string;
+                groups?: number;
+                top_by?: string;
                 distinct?: string;
                 share?: string[];
                 bucket?: string;
@@ -2950,6 +2959,7 @@ export interface operations {
                 user_id?: string;
                 project_id?: string;
                 tool?: string;
+                type?: string;
                 to?: string;
                 days?: number;
                 period?: string;
@@ -2974,6 +2984,8 @@ export interface operations {
         parameters: {
             query?: {
                 limit?: number;
+                sort?: string;
+                order?: string;
                 cursor?: string;
                 name?: string;
                 filter?: string[];
@@ -2981,6 +2993,7 @@ export interface operations {
                 user_id?: string;
                 project_id?: string;
                 tool?: string;
+                type?: string;
                 to?: string;
                 days?: number;
                 period?: string;

@@ -87,13 +87,13 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
             "A person's data is being erased, so adjustments may be wrong. Check again in a few minutes."
         ),
         EventsExpired = Define("events_expired", "Retention has removed the oldest events of this period."),
-        ReplayNeeded = Define(
-            "replay_needed",
-            "An earlier release stored events without what this query needs. An operator can add it with a replay."
+        EventsUnbuilt = Define(
+            "events_unbuilt",
+            "After the upgrade, Pipeline is still preparing the events of this period for queries. Check again in a few minutes."
         ),
         TextsHidden = Define(
             "texts_hidden",
-            "The text fields of interactions are hidden, so they count as missing. An operator can make them readable."
+            "Some texts are hidden, because they may hold what people typed. An operator can open a field with PUT ops/event-texts?type=TYPE&field=data.FIELD."
         ),
         InteractionsHidden = Define(
             "interactions_hidden",

@@ -1,6 +1,7 @@
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.EventBlocks;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
 
@@ -192,6 +193,13 @@ sealed class PostgresErasure(
                     found,
                     cancellationToken
                 );
+                await RevisionSql.UseAsync(session, revision, cancellationToken);
+                if (
+                    await new BlockEditor(session).EraseAsync(spelling, isDryRun: true, cancellationToken)
+                    is > 0
+                        and var blocks
+                )
+                    found[$"{revision}.event_blocks"] = blocks;
             }
             await new DeclaredErasure(session, "control", catalog.Tables).FindAsync(
                 spelling,

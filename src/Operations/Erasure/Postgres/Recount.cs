@@ -47,10 +47,7 @@ sealed class Recount(NpgsqlConnection session)
         session
             .Command(
                 """
-                WITH k (log_id, "offset", logged_at) AS (SELECT * FROM unnest($1::int[], $2::bigint[], $3::timestamptz[])),
-                named AS (DELETE FROM named_events n USING k
-                    WHERE (n.log_id, n."offset", n.logged_at) = (k.log_id, k."offset", k.logged_at))
-                DELETE FROM events e USING k
+                DELETE FROM events e USING unnest($1::int[], $2::bigint[], $3::timestamptz[]) AS k (log_id, "offset", logged_at)
                 WHERE e.log_id = k.log_id AND e."offset" = k."offset" AND e.logged_at = k.logged_at
                 """,
                 events.Select(e => e.LogId).ToArray(),

@@ -1,4 +1,5 @@
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.EventBlocks;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
@@ -57,14 +58,9 @@ sealed class RevisionEraser(
         while (await SliceEndAsync(request, cancellationToken) is { } end)
             await EraseSliceAsync(request with { To = end }, deleted, cancellationToken);
         await EraseSliceAsync(request, deleted, cancellationToken);
-        // Named events can outlive their rows in events. Finding those takes a scan, so it runs without the lock.
-        const string deleteOrphans = """
-            DELETE FROM named_events
-            WHERE tenant = $1 AND user_id = $2 AND received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5
-            """;
-        await session.Command(deleteOrphans, request.Parameters).RunAsync(cancellationToken);
         // Batches that were in progress when the tombstone came are committed now, and later ones apply it themselves.
-        await PersonIdFields.RemoveAsync(session, request, cancellationToken);
+        // The user is in nearly every block, so rewriting them under the lock would stop the batches for too long.
+        await new BlockEditor(session).EraseAsync(request, isDryRun: false, cancellationToken);
         var redactions = await RedactedEvents.FindAsync(session, request, cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         await using var updates = new NpgsqlBatch(session);

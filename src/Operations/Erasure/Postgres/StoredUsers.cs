@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Pipeline.Metrics;
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.EventBlocks;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
 
@@ -30,9 +31,8 @@ sealed class StoredUsers(NpgsqlConnection session, DataCatalog catalog, string r
         {
             CoversOtherTexts = withOtherTexts,
         };
-        await foreach (
-            var id in Scan<string>(PersonIdFields.SelectValues(session, $"{revision}.named_events", anyUser))
-        )
+        var inBlocks = BlockEditor.SelectUserIds(session, $"{revision}.", anyUser);
+        await foreach (var (_, id) in Scan<(Guid, string)>(inBlocks))
         {
             yield return id;
             yield return Uri.UnescapeDataString(id);

@@ -1,6 +1,6 @@
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.EventBlocks;
 using Pipeline.Sinks.Labels;
-using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Sinks.Postgres.Events.Ledger;
@@ -43,12 +43,12 @@ sealed class BatchTransaction(
     const string AdvanceSql = $"""
         SELECT DISTINCT a.*, {EventTable.MayPackSql}
         FROM unnest($1, $2, $3, $4, $5) AS f (log_id, epoch, first_offset, next_offset, backend_start),
-            advance_batch(f.log_id,
+            advance_round(f.log_id,
                 (SELECT f.epoch FROM offsets o WHERE o.log_id = f.log_id AND o.backend_start = f.backend_start),
                 f.first_offset, f.next_offset) AS a
         """;
 
-    readonly BatchStatements _statements = new(transaction, state.Buffer);
+    readonly BatchStatements _statements = new(transaction.Connection!, state.Buffer, transaction);
     readonly NpgsqlConnection _connection = transaction.Connection!;
     long _tombstoneVersion;
     DateTime _daysClosedBefore;
@@ -125,7 +125,8 @@ sealed class BatchTransaction(
     {
         foreach (var labels in rows.Where(row => row.IsLabel).GroupBy(row => row.LogId))
             await LabelStatement.WriteAsync(_statements, labels.Key, [.. labels], cancellationToken);
-        await NamedEventTable.WriteAsync(_statements, state.Tombstones, rows, cancellationToken);
+        var blocks = new BlockBuilder(_connection, state.Tombstones).Build(rows);
+        await BlockTable.InsertAsync(_statements, blocks, cancellationToken);
         var aggregated = rows.FindAll(row => row.Type.IsAggregated());
         var buckets = batches.ToDictionary(batch => batch.Fence.LogId, batch => batch.Buckets);
         foreach (var row in aggregated)

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Pipeline.Contracts.Labels;
-using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.EventBlocks;
 using Pipeline.Sinks.TrafficRules;
 
 namespace Pipeline.Sinks.Postgres.Events;
@@ -88,8 +88,8 @@ sealed class EventRow
     /// <summary>Whether this is a label event. Labels are excluded from all work metrics.</summary>
     public bool IsLabel => Type == EventType.Label;
 
-    /// <summary>Null unless the event can be queried by name, and after <see cref="DropValue"/>.</summary>
-    public NamedEvent? Named { get; set; }
+    /// <summary>Null for labels and heartbeats, which can't be queried, and after <see cref="DropValue"/>.</summary>
+    public EventData? Data { get; set; }
 
     /// <summary>The frame rate of a performance event, or NaN if the event has none.</summary>
     public double Fps { get; init; } = double.NaN;
@@ -167,7 +167,7 @@ sealed class EventRow
     public void Redact(ArraySegment<byte> value) => (_value, IsRedacted) = (value, true);
 
     /// <summary>Releases the event's bytes and contents, to save memory when many rows are held.</summary>
-    public void DropValue() => (_value, Label, Named) = (ArraySegment<byte>.Empty, null, null);
+    public void DropValue() => (_value, Label, Data) = (ArraySegment<byte>.Empty, null, null);
 
     /// <summary>Whether a replay treats this as a duplicate because the live revision kept another copy.</summary>
     public bool IsLaterCopy { get; set; }

@@ -1,5 +1,5 @@
 using Pipeline.Contracts.Labels;
-using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.EventBlocks;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.TrafficRules;
 
@@ -80,15 +80,7 @@ static class EventRowFactory
             Tool = ReadString(parsed.Tool, text, decode) ?? context.Tool,
             AnnotationType =
                 parsed.Type == EventType.Annotation ? ReadString(parsed[DataField.AnnotationType], text, decode) : null,
-            DurationMs =
-                totalUs is null
-                && parsed.Type
-                    is EventType.Annotation
-                        or EventType.TaskStatus
-                        or EventType.ToolEfficiency
-                        or EventType.UserInteraction
-                    ? parsed.DurationMs(text)
-                    : double.NaN,
+            DurationMs = totalUs is null && parsed.Type.HasDuration() ? parsed.DurationMs(text) : double.NaN,
             TotalUs = totalUs,
             HasStoredIncrease = context.IncreaseUs is not null,
             ExcludesIdleTime =
@@ -114,7 +106,7 @@ static class EventRowFactory
             AnnotationTaskId = TaskReference.ReadTaskId(parsed, text, decode),
             SubmissionId = parsed.Type == EventType.TaskStatus ? TaskActions.SubmissionIdOf(parsed, text) : null,
             Label = parsed.Type == EventType.Label ? LabelReader.Read(parsed.DataObject.Raw(text)) : null,
-            Named = ReadNamed(parsed, parsed.Rewritten ?? value, context.Version, decode),
+            Data = ReadData(parsed, parsed.Rewritten ?? value, context.Version, decode),
             Fps =
                 parsed.Type == EventType.Performance && parsed[DataField.Fps] is { Kind: JsonTokenType.Number } fps
                     ? JsonNumbers.ToDouble(fps.Raw(text))
@@ -151,19 +143,17 @@ static class EventRowFactory
         );
     }
 
-    static NamedEvent? ReadNamed(in ParsedEvent parsed, ArraySegment<byte> text, string? version, Utf8Decoder decode)
+    static EventData? ReadData(in ParsedEvent parsed, ArraySegment<byte> text, string? version, Utf8Decoder decode)
     {
-        if (parsed.Type is not (EventType.Custom or EventType.UserInteraction))
-            return null;
-        var field = parsed.Type == EventType.Custom ? DataField.Name : DataField.Action;
-        var name = ReadString(parsed[field], text, decode)!;
-        return (field, name) is (DataField.Action, "heartbeat")
+        var name = EventData.GetNameField(parsed.Type) is { } field ? ReadString(parsed[field], text, decode)! : "";
+        return (parsed.Type, name) is (EventType.Label, _) or (EventType.UserInteraction, "heartbeat")
             ? null
-            : new NamedEvent(name, field, text.Slice(parsed.DataObject.Start, parsed.DataObject.Length))
-            {
-                Version = version,
-                SessionId = ReadString(parsed.SessionId, text, decode),
-            };
+            : new(
+                name,
+                text.Slice(parsed.DataObject.Start, parsed.DataObject.Length),
+                version,
+                ReadString(parsed.SessionId, text, decode)
+            );
     }
 
     static long? ReadTotalUs(in ParsedEvent parsed, ReadOnlySpan<byte> text, Guid eventId)

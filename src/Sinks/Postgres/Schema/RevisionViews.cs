@@ -10,8 +10,10 @@ static partial class RevisionViews
     [
         "Panels",
         "SchedulePanels",
+        "EventAccess",
+        "EventColumns",
         "EventFilters",
-        "EventQueries",
+        "EventSeries",
         "EventFields",
         "EventPanels",
     ];

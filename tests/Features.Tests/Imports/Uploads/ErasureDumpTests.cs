@@ -25,8 +25,8 @@ public sealed class ErasureDumpTests
         "control.cached_results.result",
         // The id is in another person's event metadata, which the receipt counts under "kept".
         "pipeline.events.value",
+        "rev_1.event_blocks.rare",
         "rev_1.events.packed",
-        "rev_1.named_events.texts",
     ];
 
     /// <summary>
@@ -55,9 +55,8 @@ public sealed class ErasureDumpTests
         "control.upload_rows.user_id",
         "rev_1.activity_days.user_id",
         "rev_1.dead_letters.value",
+        "rev_1.event_blocks.rare",
         "rev_1.labels.user_id",
-        "rev_1.named_events.texts",
-        "rev_1.named_events.user_id",
         "rev_1.task_steps.assignee",
     ];
 
@@ -100,11 +99,11 @@ public sealed class ErasureDumpTests
 
         var (after, uncounted) = (await SearchAsync(stores.Database, Eve), await team.ListAsync("imports/uncounted"));
         var fields = await stores.Database.RowsAsync(
-            $"SELECT key FROM rev_1.named_events, jsonb_each_text(texts) WHERE value ILIKE '%{Eve}%'",
+            $"SELECT key FROM rev_1.event_blocks, json_each_text(rare) WHERE value ILIKE '%{Eve}%'",
             row => row.GetString(0)
         );
         Assert.Multiple(
-            () => Assert.Equal(["metadata.helper"], fields),
+            () => Assert.Equal(["data.metadata.helper"], fields),
             () => Assert.Empty(Planted.Except(before)),
             () => Assert.True(Kept.SequenceEqual(after), $"The id is in {string.Join(", ", after)}."),
             () =>

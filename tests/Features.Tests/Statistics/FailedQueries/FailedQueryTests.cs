@@ -47,7 +47,7 @@ public sealed class FailedQueryTests(FailedQueryTests.Host shared) : IClassFixtu
         await ReplaceListAsync("PERFORM pg_sleep(60)");
         (await Ingest.GetAsync(Names)).AssertProblem(504, "query_too_slow");
 
-        await using (await Ingest.Database!.LockAsync("rev_1.named_events"))
+        await using (await Ingest.Database!.LockAsync("rev_1.event_blocks"))
             (await Ingest.GetAsync(Names)).AssertProblem(503, "store_unavailable");
     }
 
@@ -69,8 +69,7 @@ public sealed class FailedQueryTests(FailedQueryTests.Host shared) : IClassFixtu
     Task<List<int>> ReplaceListAsync(string statement) =>
         Ingest.Database!.RowsAsync(
             $$"""
-            CREATE OR REPLACE FUNCTION pipeline.internal_event_filter(p_tenant text, p_filters jsonb,
-                p_conditions text[] DEFAULT '{}') RETURNS text
+            CREATE OR REPLACE FUNCTION pipeline.internal_event_revision() RETURNS text
             LANGUAGE plpgsql AS $$ BEGIN {{statement}}; END $$
             """,
             _ => 0

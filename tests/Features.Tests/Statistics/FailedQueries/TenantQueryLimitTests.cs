@@ -33,7 +33,7 @@ public sealed class TenantQueryLimitTests
         await Until.TrueAsync("the key works", Within, async () => (await GetAsync("a", "stats/events")).Status == 200);
 
         List<Task<TestResponse>> lists;
-        await using (await host.Database.LockAsync("rev_1.named_events"))
+        await using (await host.Database.LockAsync("rev_1.event_blocks"))
         {
             lists = [.. Enumerable.Range(0, 40).Select(_ => GetAsync("a", "stats/events"))];
             await Until.TrueAsync("the lists wait", Within, async () =>

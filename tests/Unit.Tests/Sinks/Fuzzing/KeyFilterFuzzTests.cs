@@ -1,6 +1,6 @@
 using Pipeline.Helpers.Fuzzing;
 using Pipeline.Hosting.Http.Queries;
-using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.EventQueries;
 
 namespace Pipeline.Unit.Tests.Sinks.Fuzzing;
 
@@ -26,9 +26,9 @@ public sealed class KeyFilterFuzzTests
                     return false;
                 Assert.Equal(filter, filter.ReplaceText(same => same));
                 Assert.Equal(filter, KeyFilter.Parse(filter.ToString()));
-                if (new NamedEventQuery(new("t", null, null), "n") { Filters = [filter] }.Validate() is not null)
+                if (new EventQuery(new("t", null, null), "n") { Filters = [filter] }.Validate() is not null)
                     return false;
-                var sent = KeyFilter.Parse(Assert.Single(NamedEventQuery.ToConditions([filter])));
+                var sent = KeyFilter.Parse(Assert.Single(EventQuery.ToConditions([filter])));
                 Assert.Equal((filter.Key, filter.Operator), (sent.Key, sent.Operator));
                 return true;
             }

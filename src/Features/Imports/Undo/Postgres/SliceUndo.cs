@@ -1,6 +1,7 @@
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Replays;
+using Pipeline.Sinks.EventBlocks;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
@@ -161,6 +162,7 @@ sealed class SliceUndo(
         var regrown = await TotalsUndo.ResetAsync(session, scan, live, cancellationToken);
         Touch([.. scan.Removed, .. regrown.Keys]);
         await TotalsUndo.RegrowAsync(session, regrown, rules, cancellationToken);
+        await new BlockEditor(session).UndoAsync(undo.Tenant, scan.Removed, regrown.Keys, cancellationToken);
         // With their new durations, these events can reach into other buckets.
         Touch(regrown.Keys);
         await activity.RunAsync(undo.Tenant, scan, cancellationToken);

@@ -84,8 +84,7 @@ sealed class EventRanges(NpgsqlConnection session, List<OffsetRange> ranges)
     /// <summary>Extracts steps and marks from the events' JSON. Skips events that it can't parse.</summary>
     async Task ParseAsync(Tombstones tombstones, CancellationToken cancellationToken)
     {
-        var version = await session.Command(Tombstones.ReadVersion).SingleAsync<long>(cancellationToken);
-        await tombstones.RefreshAsync(session, version, cancellationToken);
+        await tombstones.RefreshAsync(session, cancellationToken);
         var rules = await StoredCountingRules.ReadAsync(session, cancellationToken);
         await using var command = session.Command(EventsToParseSql, OffsetRange.ToArrays(ranges));
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);

@@ -7,16 +7,17 @@ namespace Pipeline.Sinks.Postgres.Events.Rows;
 /// Few rows are inserted from arrays, because a COPY needs two round trips and can't be prepared. Many rows are copied
 /// at once, ahead of the collected statements.
 /// </remarks>
-sealed class BatchStatements(NpgsqlTransaction transaction, RowBuffer buffer)
+/// <param name="transaction">The session's transaction, for writers that need savepoints.</param>
+sealed class BatchStatements(NpgsqlConnection session, RowBuffer buffer, NpgsqlTransaction? transaction = null)
 {
     /// <summary>The number of rows from which COPY is faster.</summary>
     public const int MinRowsToCopy = 500;
 
     readonly List<(NpgsqlBatchCommand Command, int? ExpectedRows, Action<NpgsqlDataReader>? ReadRow)> _pending = [];
 
-    public NpgsqlTransaction Transaction => transaction;
+    public NpgsqlTransaction Transaction => transaction!;
 
-    public NpgsqlConnection Session { get; } = transaction.Connection!;
+    public NpgsqlConnection Session => session;
 
     public RowBuffer Buffer => buffer;
 

@@ -22,7 +22,7 @@ sealed class RowBuffer
     byte[] _bytes = new byte[64 * 1024];
     int _length;
 
-    /// <summary>Whether the rows go to a COPY. If not, bits, JSON and composite values are written as text.</summary>
+    /// <summary>Whether the rows go to a COPY. If not, bits, arrays and composite values are written as text.</summary>
     public bool IsCopying { get; private set; }
 
     /// <param name="write">Writes one value for each column of the layout.</param>
@@ -176,12 +176,62 @@ sealed class RowBuffer
     /// <summary>Writes a bytea, or text that is already encoded as UTF-8.</summary>
     public void WriteBytes(ReadOnlySpan<byte> value) => value.CopyTo(AllocateValue(value.Length));
 
-    /// <summary>Writes a jsonb value. Its binary form is the format's version, followed by the JSON text.</summary>
-    public void WriteJsonb(ReadOnlySpan<byte> json)
+    /// <summary>Writes a bigint[].</summary>
+    public void WriteArray(long[] values)
     {
-        var value = AllocateValue(json.Length + (IsCopying ? 1 : 0));
-        value[0] = 1;
-        json.CopyTo(value[^json.Length..]);
+        if (IsCopying)
+            WriteArray(values, typeOid: 20, sizeof(long), BinaryPrimitives.WriteInt64BigEndian);
+        else
+            WriteText($"{{{string.Join(',', values)}}}");
+    }
+
+    /// <summary>Writes a float8[] or NULL, for a COPY.</summary>
+    public void WriteArray(double[]? values) =>
+        WriteArray(values, typeOid: 701, sizeof(double), BinaryPrimitives.WriteDoubleBigEndian);
+
+    /// <summary>Writes a smallint[] or NULL, for a COPY.</summary>
+    public void WriteArray(short[]? values) =>
+        WriteArray(values, typeOid: 21, sizeof(short), BinaryPrimitives.WriteInt16BigEndian);
+
+    /// <summary>Writes a text[], or NULL if it is empty, for a COPY.</summary>
+    public void WriteArray(string[] values)
+    {
+        if (values is [])
+        {
+            WriteNull();
+            return;
+        }
+        var start = BeginArray(values.Length, typeOid: 25);
+        foreach (var value in values)
+            WriteText(value);
+        EndComposite(start);
+    }
+
+    void WriteArray<T>(T[]? values, int typeOid, int size, Action<Span<byte>, T> write)
+    {
+        if (values is null)
+        {
+            WriteNull();
+            return;
+        }
+        var start = BeginArray(values.Length, typeOid);
+        var bytes = Allocate(values.Length * (4 + size));
+        foreach (var value in values)
+        {
+            BinaryPrimitives.WriteInt32BigEndian(bytes, size);
+            write(bytes[4..], value);
+            bytes = bytes[(4 + size)..];
+        }
+        EndComposite(start);
+    }
+
+    /// <summary>Writes room for the length, and then: one dimension, no nulls, the type, the count, and the first index.</summary>
+    int BeginArray(int count, int typeOid)
+    {
+        var start = _length;
+        foreach (var number in (ReadOnlySpan<int>)[0, 1, 0, typeOid, count, 1])
+            BinaryPrimitives.WriteInt32BigEndian(Allocate(4), number);
+        return start;
     }
 
     public void WriteText(string? value)

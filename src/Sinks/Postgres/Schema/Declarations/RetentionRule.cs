@@ -4,7 +4,7 @@ namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 sealed record RetentionRule(string Description, string? Sql = null) : TableRule(Description, Sql)
 {
     /// <summary>A statement that deletes exactly this many rows is repeated, so it can work in steps.</summary>
-    public const int StepRows = 50_000;
+    public int? StepRows { get; init; }
 
     /// <summary>Rows are kept as long as raw events.</summary>
     public static RetentionRule WithEvents(string timeColumn) =>
