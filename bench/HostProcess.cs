@@ -22,11 +22,9 @@ sealed partial class HostProcess : IAsyncDisposable
         settings["Pipeline__Kafka__BootstrapServers"] = servers.Kafka;
         if (host == "Processors")
             settings.TryAdd("Pipeline__Analysis__GrpcAddress", "127.0.0.1:0");
-        return new HostProcess(
-            "dotnet",
-            [Path.Combine(servers.Repository, "src", host, "bin", "Release", "net11.0", $"Pipeline.{host}.dll")],
-            settings
-        );
+        // An earlier release has another target framework.
+        var folder = Directory.GetDirectories(Path.Combine(servers.Repository, "src", host, "bin", "Release")).Max()!;
+        return new HostProcess("dotnet", [Path.Combine(folder, $"Pipeline.{host}.dll")], settings);
     }
 
     /// <param name="overrides">Changes to a configuration of Redpanda Connect, each as <c>path=value</c>.</param>

@@ -1,5 +1,6 @@
 using Pipeline.Benchmarks;
 using Pipeline.Benchmarks.Advisor;
+using Pipeline.Benchmarks.EventQueries;
 using Pipeline.Benchmarks.Labels;
 using Pipeline.Benchmarks.Latency;
 using Pipeline.Benchmarks.Postgres;
@@ -26,7 +27,8 @@ var known = new Dictionary<string, Func<Task>>
     ["events-postgres"] = WithServers(PostgresBenchmark.RunAsync),
     ["events-postgres-growth"] = WithServers(PostgresBenchmark.GrowthAsync),
     ["time-to-answers"] = WithServers(AnswersBenchmark.RunAsync),
-    ["custom-events"] = WithServers(CustomEventsBenchmark.RunAsync),
+    ["event-queries"] = WithServers(EventQueriesBenchmark.RunAsync),
+    ["event-backlogs"] = WithServers(EventQueriesBenchmark.RunBacklogsAsync),
     ["events-influx"] = WithServers(InfluxBenchmark.RunAsync),
     ["event-cost"] = WithServers(EventCostBenchmark.RunAsync),
     ["instrumentation"] = WithServers(InstrumentationBenchmark.RunAsync),

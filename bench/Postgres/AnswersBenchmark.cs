@@ -80,11 +80,16 @@ static class AnswersBenchmark
         await database.CountAsync("VACUUM (ANALYZE)");
     }
 
-    public static HostProcess StartIngest(Servers build, Backlog backlog, BenchDatabase database) =>
+    public static HostProcess StartIngest(
+        Servers build,
+        Backlog backlog,
+        BenchDatabase database,
+        Dictionary<string, string>? settings = null
+    ) =>
         HostProcess.Ours(
             build,
             "Ingest",
-            new()
+            new(settings ?? [])
             {
                 ["Pipeline__Kafka__EventsTopic"] = backlog.Topic,
                 ["Pipeline__Ingest__Operations"] = "true",

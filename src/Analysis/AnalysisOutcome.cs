@@ -39,7 +39,7 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
     /// <summary>The request's input, if it names an event.</summary>
     public EventsInput? Event { get; init; }
 
-    /// <summary>The names of the columns, if named events are grouped.</summary>
+    /// <summary>The names of the columns, if events are grouped.</summary>
     public IReadOnlyList<string>? Groups { get; init; }
 
     /// <summary>The local dates of <see cref="Rows"/>. Null for hourly buckets.</summary>

@@ -9,7 +9,7 @@ namespace Pipeline.Analysis.Jobs;
 sealed class JobErasureFilter
 {
     /// <summary>
-    /// Stands for every user of the tenant. A job that groups or filters named events by a field, or reads their
+    /// Stands for every user of the tenant. A job that groups or filters events by a field, or reads their
     /// single values, has field values, which can be anyone's personal data.
     /// </summary>
     public const string AnyUser = "";

@@ -19,7 +19,7 @@ static partial class AnalysisTables
             PersonalData = ["result"],
             // Delete jobs of any age, because a job submitted during the erasure can still read the user's events.
             Erasure = new(
-                "Deleted, as are all that group or filter named events by a field or read their values",
+                "Deleted, as are all that group or filter events by a field or read their values",
                 """
                 DELETE FROM {table} WHERE {rows} OR tenant = $1 AND (metadata::jsonb #>> '{event,metric}' = 'values'
                     OR EXISTS (SELECT FROM unnest(ARRAY['filter', 'group_by', 'share']) AS field, jsonb_path_query(

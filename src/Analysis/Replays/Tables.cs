@@ -15,7 +15,7 @@ static partial class AnalysisTables
             Users = [UserColumn.InArray("users")],
             PersonalData = ["result_before", "result_now", "value_before", "value_now"],
             Erasure = new(
-                "Deleted, as are all that group or filter named events",
+                "Deleted, as are all that group or filter events",
                 $"DELETE FROM {{table}} WHERE {{rows}} OR tenant = $1 AND '{Jobs.JobErasureFilter.AnyUser}' = ANY (users)"
             )
             {

@@ -67,7 +67,7 @@ sealed record Schedule(
     /// <summary>Identifies the definition.</summary>
     public byte[] Digest { get; init; } = [];
 
-    /// <summary>Why the query of the named event is invalid. The schedule loads, and is failing.</summary>
+    /// <summary>Why the query of events is invalid. The schedule loads, and is failing.</summary>
     public string? Fault { get; init; }
 
     /// <summary>Identifies the schedule among those of all tenants. A name has no slash.</summary>

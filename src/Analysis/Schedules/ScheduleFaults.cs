@@ -25,7 +25,7 @@ static class ScheduleFaults
         return schedule.Fault;
     }
 
-    /// <returns>The error that every job would get for its named event, or null.</returns>
+    /// <returns>The error that every job would get for its query of events, or null.</returns>
     public static string? FindInQuery(ScheduleInput input)
     {
         try
@@ -40,7 +40,7 @@ static class ScheduleFaults
         }
     }
 
-    /// <summary>Work is counted by days in UTC, and named events by days in the schedule's time zone.</summary>
+    /// <summary>Work is counted by days in UTC, and queries of events by days in the schedule's time zone.</summary>
     static int CountDays(Schedule schedule, DateTime due)
     {
         var (from, to) = schedule.GetWindow(due);

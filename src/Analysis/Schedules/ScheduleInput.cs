@@ -16,7 +16,7 @@ enum ScheduleFanOut
     /// <summary>Each user of each project.</summary>
     User,
 
-    /// <summary>Each value of a named event's field, tool, version, task or session.</summary>
+    /// <summary>Each value of an event's field, tool, version, task or session.</summary>
     Group,
 }
 
@@ -65,16 +65,16 @@ sealed record ScheduleInput(
         || Metric == StoredInputs.UserFeatures
         || Event is not null && EventQueryRequest.HasFieldValues(EventsWithAllKeys);
 
-    /// <summary>The named event, grouped by the keys that split it into jobs or columns.</summary>
+    /// <summary>The query of events, grouped by the keys that split it into jobs or columns.</summary>
     public EventsInput EventsWithAllKeys => Event! with { GroupBy = [.. EachKeys.Union(Event.GroupBy ?? [])] };
 
-    /// <summary>The named event to analyze, without a window. Null for a work metric.</summary>
+    /// <summary>The query of events, without a window. Null for a work metric.</summary>
     public EventsInput? Event { get; init; }
 
     /// <summary>The key of <see cref="ScheduleFanOut.Group"/>, such as <c>data.sensor</c>.</summary>
     public string? GroupKey { get; init; }
 
-    /// <summary>The keys that split named events into jobs.</summary>
+    /// <summary>The keys that split events into jobs.</summary>
     public string[] EachKeys =>
         Each switch
         {
@@ -126,7 +126,7 @@ sealed record ScheduleInput(
         );
 
     /// <summary>
-    /// Selects a job's named events. A job without the subject of <see cref="Each"/> requests all groups.
+    /// Selects a job's events. A job without the subject of <see cref="Each"/> requests all groups.
     /// </summary>
     public EventsInput SelectEvents(ScheduledRun run)
     {

@@ -128,11 +128,11 @@ sealed class BlockEditor(NpgsqlConnection session)
                         ranges.Select(range => UnixTime.FromUs(range.Min())).ToArray(),
                         ranges.Select(range => UnixTime.FromUs(range.Max())).ToArray()
                     )
-                    .StreamAsync<(Guid Id, long[] Times, byte[] Places)>(cancellationToken)
+                    .StreamAsync<(Guid Id, byte[] Times, byte[] Places)>(cancellationToken)
                     .Where(block =>
-                        Enumerable
-                            .Range(0, block.Times.Length)
-                            .Select(row => GetKey(BlockFormat.ReadPlace(block.Times, block.Places, row)))
+                        BlockFormat
+                            .ReadPlaces(block.Times, block.Places)
+                            .Select(GetKey)
                             .Any(key => gone.Contains(key) || durations.ContainsKey(key))
                     )
                     .Select(block => block.Id),

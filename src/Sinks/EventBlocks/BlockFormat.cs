@@ -1,11 +1,12 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Buffers.Text;
+using System.Runtime.InteropServices;
 using System.Text.Encodings.Web;
 
 namespace Pipeline.Sinks.EventBlocks;
 
-/// <summary>The formats of the columns <c>places</c> and <c>rare</c> of <c>event_blocks</c>.</summary>
+/// <summary>The formats of the columns <c>minutes</c>, <c>times</c>, <c>places</c> and <c>rare</c> of <c>event_blocks</c>.</summary>
 static class BlockFormat
 {
     const int PlaceBytes = 20;
@@ -16,10 +17,26 @@ static class BlockFormat
         SkipValidation = true,
     };
 
+    /// <summary>The Unix minute of each event, for SQL.</summary>
+    public static int[] WriteMinutes(List<EventPlace> places) =>
+        [.. places.Select(place => int.CreateSaturating(place.OccurredUs / TimeSpan.MicrosecondsPerMinute))];
+
     /// <summary>
-    /// Writes all receipt times, then all offsets, then all log ids, in little-endian order. Like values that are close
-    /// together compress better. The times of occurrence are an array, because SQL reads them.
+    /// The Unix microsecond of each event, in little-endian order. Only hosts read it, and PostgreSQL sends bytes many
+    /// times faster than an array.
     /// </summary>
+    public static byte[] WriteTimes(List<EventPlace> places)
+    {
+        var bytes = new byte[8 * places.Count];
+        for (var row = 0; row < places.Count; row++)
+            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(8 * row), places[row].OccurredUs);
+        return bytes;
+    }
+
+    /// <remarks>.NET runs only on little-endian processors.</remarks>
+    public static ReadOnlySpan<long> ReadTimes(byte[] times) => MemoryMarshal.Cast<byte, long>(times);
+
+    /// <summary>All receipt times, then all offsets, then all log ids. Like values that are close together compress better.</summary>
     public static byte[] WritePlaces(List<EventPlace> places)
     {
         var (bytes, count) = (new byte[PlaceBytes * places.Count], places.Count);
@@ -32,13 +49,16 @@ static class BlockFormat
         return bytes;
     }
 
-    public static EventPlace ReadPlace(long[] times, ReadOnlySpan<byte> places, int row) =>
+    public static EventPlace ReadPlace(ReadOnlySpan<long> times, ReadOnlySpan<byte> places, int row) =>
         new(
             times[row],
             BinaryPrimitives.ReadInt64LittleEndian(places[(8 * row)..]),
             BinaryPrimitives.ReadInt32LittleEndian(places[((16 * times.Length) + (4 * row))..]),
             BinaryPrimitives.ReadInt64LittleEndian(places[(8 * (times.Length + row))..])
         );
+
+    public static List<EventPlace> ReadPlaces(byte[] times, byte[] places) =>
+        [.. Enumerable.Range(0, times.Length / 8).Select(row => ReadPlace(ReadTimes(times), places, row))];
 
     /// <summary>
     /// Writes an object with each key's values by row, as in <c>{"data.ms": {"0": 12.5, "7": "slow"}}</c>. Null stands

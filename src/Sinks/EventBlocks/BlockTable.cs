@@ -10,7 +10,8 @@ static class BlockTable
         "event_blocks",
         """
         id uuid, week timestamptz, first_at timestamptz, last_at timestamptz, events integer, weight integer,
-        event_type smallint, has_cut_fields boolean, tenant text, name text, times bigint[], places bytea, rare json
+        event_type smallint, has_cut_fields boolean, tenant text, name text, minutes integer[], times bytea,
+        places bytea, rare json
         """
     );
 
@@ -61,7 +62,8 @@ static class BlockTable
             buffer.WriteBoolean(block.Columns.ContainsKey(Block.CutKey));
             buffer.WriteText(block.Key.Tenant);
             buffer.WriteText(block.Key.Name);
-            buffer.WriteArray(block.Places.Select(place => place.OccurredUs).ToArray());
+            buffer.WriteArray(BlockFormat.WriteMinutes(block.Places));
+            buffer.WriteBytes(BlockFormat.WriteTimes(block.Places));
             buffer.WriteBytes(BlockFormat.WritePlaces(block.Places));
             rare.ResetWrittenCount();
             BlockFormat.WriteRare(rare, block.Columns.Where(column => !IsFrequent(block, column.Value)));
@@ -106,15 +108,13 @@ static class BlockTable
         await using (var row = await command.ExecuteReaderAsync(cancellationToken))
             while (await row.ReadAsync(cancellationToken))
             {
-                var (times, places) = (row.GetFieldValue<long[]>(5), row.GetFieldValue<byte[]>(6));
                 blocks[row.GetGuid(0)] = new(
                     new(row.GetString(1), (EventType)row.GetInt16(2), row.GetString(3), row.GetDateTime(4).ToUnixUs()),
-                    [.. Enumerable.Range(0, times.Length).Select(i => BlockFormat.ReadPlace(times, places, i))],
+                    BlockFormat.ReadPlaces(row.GetFieldValue<byte[]>(5), row.GetFieldValue<byte[]>(6)),
                     BlockFormat.ReadRare(row.GetFieldValue<byte[]>(7))
                 );
             }
-        const string SelectColumns =
-            "SELECT block_id, key, numbers, codes, texts FROM event_columns WHERE block_id = ANY ($1)";
+        const string SelectColumns = $"SELECT block_id, key, {Column.Sql} FROM event_columns WHERE block_id = ANY ($1)";
         await using (var command = session.Command(SelectColumns, blocks.Keys.ToArray()))
         await using (var row = await command.ExecuteReaderAsync(cancellationToken))
             while (await row.ReadAsync(cancellationToken))

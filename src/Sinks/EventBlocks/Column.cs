@@ -1,3 +1,6 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Pipeline.Sinks.EventBlocks;
@@ -15,6 +18,9 @@ sealed record Column(double[]? Numbers, short[]? Codes, string[] Texts)
         False = 2,
         True = 3,
         FirstText = 4;
+
+    /// <summary>Selects a column from <c>event_columns</c>.</summary>
+    public const string Sql = "array_send(numbers), array_send(codes), texts";
 
     public static readonly Column Empty = new(null, null, []);
 
@@ -75,11 +81,33 @@ sealed record Column(double[]? Numbers, short[]? Codes, string[] Texts)
         }
     }
 
-    /// <summary>Reads the columns <c>numbers</c>, <c>codes</c> and <c>texts</c> of <c>event_columns</c>.</summary>
+    /// <summary>Reads the three columns of <see cref="Sql"/>.</summary>
     public static Column Read(NpgsqlDataReader reader, int first) =>
         new(
-            reader.IsDBNull(first) ? null : reader.GetFieldValue<double[]>(first),
-            reader.IsDBNull(first + 1) ? null : reader.GetFieldValue<short[]>(first + 1),
+            ReadArray(reader, first, static bytes => BinaryPrimitives.ReadDoubleBigEndian(bytes)),
+            ReadArray(reader, first + 1, static bytes => BinaryPrimitives.ReadInt16BigEndian(bytes)),
             reader.IsDBNull(first + 2) ? [] : reader.GetFieldValue<string[]>(first + 2)
         );
+
+    /// <summary>
+    /// Reads an array's binary format: a header, and each element after its length. Npgsql's reader of arrays takes longer
+    /// than PostgreSQL needs to send them.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    static T[]? ReadArray<T>(NpgsqlDataReader reader, int index, Func<ReadOnlySpan<byte>, T> read)
+        where T : unmanaged
+    {
+        const int HeaderBytes = 20;
+        if (reader.IsDBNull(index))
+            return null;
+        using var stream = reader.GetStream(index);
+        var (length, step) = ((int)stream.Length, 4 + Unsafe.SizeOf<T>());
+        var bytes = ArrayPool<byte>.Shared.Rent(length);
+        stream.ReadExactly(bytes, 0, length);
+        var values = GC.AllocateUninitializedArray<T>((length - HeaderBytes) / step);
+        for (var i = 0; i < values.Length; i++)
+            values[i] = read(bytes.AsSpan(HeaderBytes + (i * step) + 4));
+        ArrayPool<byte>.Shared.Return(bytes);
+        return values;
+    }
 }

@@ -23,7 +23,7 @@ static class BlockParts
     {
         // The subqueries use the primary keys whatever the statistics are, and decompress only what is wanted.
         var select = $"""
-            SELECT c.numbers, c.codes, c.texts, CASE w.part WHEN '{Times}' THEN b.times END,
+            SELECT {Column.Sql}, CASE w.part WHEN '{Times}' THEN b.times END,
                 CASE w.part WHEN '{Places}' THEN b.places END,
                 CASE w.part WHEN '{Rare}' THEN b.rare WHEN '{Counts}' THEN (
                         SELECT json_agg(json_build_object('Key', key, 'Numbers', number_count, 'Texts', text_count,
@@ -59,7 +59,7 @@ static class BlockParts
         switch (part)
         {
             case Times:
-                return (row.GetFieldValue<long[]>(3), 8 * block.Events);
+                return (row.GetFieldValue<byte[]>(3), 8 * block.Events);
             case Places:
                 return (row.GetFieldValue<byte[]>(4), 20 * block.Events);
             case Counts:

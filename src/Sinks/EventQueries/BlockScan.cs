@@ -7,7 +7,7 @@ namespace Pipeline.Sinks.EventQueries;
 sealed class BlockScan(NpgsqlConnection session, BlockCache cache, EventQuery query, EventAccess access)
     : IAsyncDisposable
 {
-    /// <summary>Blocks are loaded in waves, which limits the memory. Waves start small, because a scan can end early.</summary>
+    /// <summary>Blocks are loaded in waves of a limited weight. Waves start small, because a scan can end early.</summary>
     const int FirstWaveEvents = 32_000,
         WaveBlocksMax = 2000;
 
@@ -72,7 +72,7 @@ sealed class BlockScan(NpgsqlConnection session, BlockCache cache, EventQuery qu
                 for (
                     ;
                     events < waveEvents && wave.Count < WaveBlocksMax && next.MoveNext();
-                    events += next.Current.Events
+                    events += next.Current.Weight
                 )
                     wave.Add(new(next.Current, access));
                 if (wave is [])

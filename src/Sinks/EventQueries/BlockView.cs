@@ -11,7 +11,7 @@ sealed class BlockView(ListedBlock block, EventAccess access)
 
     public Dictionary<string, object> Parts { get; } = [];
 
-    public long[] Times => (long[])Parts[BlockParts.Times];
+    public ReadOnlySpan<long> Times => BlockFormat.ReadTimes((byte[])Parts[BlockParts.Times]);
 
     /// <summary>The part that a key is read from, or null if the block's row has its value.</summary>
     public static string? GetPart(ListedBlock block, string key) =>
@@ -51,7 +51,7 @@ sealed class BlockView(ListedBlock block, EventAccess access)
     public int CountBefore(DateTime time) =>
         time <= block.FirstAt ? 0
         : time > block.LastAt ? block.Events
-        : ~Times.AsSpan().BinarySearch(new Before(time.ToUnixUs()));
+        : ~Times.BinarySearch(new Before(time.ToUnixUs()));
 
     /// <summary>The ascending rows of the events in a window that pass the filter.</summary>
     public ReadOnlyMemory<ushort> Select(DateTime from, DateTime to, EventFilter filter) =>

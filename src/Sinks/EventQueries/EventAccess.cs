@@ -9,6 +9,7 @@ sealed record ListedBlock(
     string? NameKey,
     DateTime Week,
     int Events,
+    int Weight,
     DateTime FirstAt,
     DateTime LastAt,
     bool HasCutFields
@@ -38,7 +39,7 @@ sealed record EventAccess(
             {
                 SqlCommands.BatchCommand(
                     """
-                    SELECT id, event_type, name, name_key, week, events, first_at, last_at, has_cut_fields
+                    SELECT id, event_type, name, name_key, week, events, weight, first_at, last_at, has_cut_fields
                     FROM pipeline.internal_event_blocks($1, $2, $3, $4, $5::text)
                     """,
                     tenant,

@@ -93,7 +93,8 @@ sealed class RowScan(BlockScan scan, EventOrder? order, EventPosition? after, in
                 ? Labels.Constant(null)
                 : block.GetLabels(order.Key);
         var (events, last) = (new List<FoundEvent>(), _last);
-        var (times, places) = (block.Times, (byte[])block.Parts[BlockParts.Places]);
+        var times = block.Times;
+        var places = (byte[])block.Parts[BlockParts.Places];
         for (var i = rows.Length - 1; i >= 0 && (order is not null || events.Count < limit); i--)
         {
             var number = numbers?[rows[i]] ?? double.NaN;

@@ -95,7 +95,7 @@ sealed class SchedulePreview(
         );
     }
 
-    /// <summary>Checks a named event like a direct request. Scheduled jobs accept names that no event has.</summary>
+    /// <summary>Checks a query of events like a direct request. Scheduled jobs accept names that no event has.</summary>
     async Task<AnalysisFault?> FindUnknownNameAsync(
         Schedule schedule,
         DateTime from,

@@ -173,7 +173,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges, Even
     /// <param name="readAt">The database's time before the subjects were read.</param>
     /// <returns>
     /// The jobs that the caller must produce: those that are new and whose users still exist. Null if the subjects are
-    /// from named events and may have been erased, so that they must be read again.
+    /// from a query of events and may have been erased, so that they must be read again.
     /// </returns>
     public async Task<IReadOnlySet<JobKey>?> SubmitAsync(
         Schedule schedule,
@@ -188,7 +188,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges, Even
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         var isEventQuery = schedule.Input.Event is not null;
-        // Named events have no member rows to lock.
+        // Queried events have no member rows to lock.
         if (
             isEventQuery
             && schedule.Input.IsPersonal

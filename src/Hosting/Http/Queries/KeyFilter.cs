@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Hosting.Http.Queries;
 
 /// <summary>
-/// A condition on a key of named events, such as <c>data.ms&gt;=1000</c>. It keeps its spelling, so it may be mistyped.
+/// A condition on a key of events, such as <c>data.ms&gt;=1000</c>. It keeps its spelling, so it may be mistyped.
 /// <c>EventFilters.sql</c> reads the same syntax.
 /// </summary>
 /// <param name="Operator">As written. The valid ones are =, !=, &gt;, &gt;=, &lt; and &lt;=.</param>

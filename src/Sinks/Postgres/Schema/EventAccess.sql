@@ -12,15 +12,15 @@ $$;
 
 -- The blocks that overlap a window. A null name means any name, and then name_key is the field that has it.
 CREATE FUNCTION internal_event_blocks(p_tenant text, p_from timestamptz, p_to timestamptz, p_types smallint[], p_name text)
-RETURNS TABLE (id uuid, event_type smallint, name text, name_key text, week timestamptz, events int, first_at timestamptz,
-    last_at timestamptz, has_cut_fields boolean, times bigint[], rare json)
+RETURNS TABLE (id uuid, event_type smallint, name text, name_key text, week timestamptz, events int, weight int,
+    first_at timestamptz, last_at timestamptz, has_cut_fields boolean, minutes int[])
 LANGUAGE sql STABLE AS $$
-    SELECT id, event_type, name, NULL, week, events, first_at, last_at, has_cut_fields, times, rare
+    SELECT id, event_type, name, NULL, week, events, weight, first_at, last_at, has_cut_fields, minutes
     FROM {revision}.event_blocks
     WHERE tenant = p_tenant AND event_type = ANY (p_types) AND name = p_name AND last_at >= p_from AND first_at < p_to
     UNION ALL
-    SELECT id, event_type, name, CASE event_type WHEN 4 THEN 'data.action' WHEN 9 THEN 'data.name' END, week, events,
-        first_at, last_at, has_cut_fields, times, rare
+    SELECT id, event_type, name, CASE event_type WHEN 4 THEN 'data.action' WHEN 9 THEN 'data.name' END, week, events, weight,
+        first_at, last_at, has_cut_fields, minutes
     FROM {revision}.event_blocks
     WHERE tenant = p_tenant AND event_type = ANY (p_types) AND p_name IS NULL AND last_at >= p_from AND first_at < p_to
 $$;

@@ -51,19 +51,27 @@ BEGIN
         left(encode(sha256(textsend(p_key)), 'hex'), 32));
 END $$;
 
--- A subquery e with a row for each event from p_from until p_to, which are SQL. It has the columns block_id, place and us
--- (the time in Unix microseconds), and those of the keys.
-CREATE FUNCTION internal_event_source(p_tenant text, p_types smallint[], p_name text, p_keys text[], p_from text, p_to text)
+-- A whole minute, as in the column minutes.
+CREATE FUNCTION internal_event_minute(p_time timestamptz) RETURNS int LANGUAGE sql IMMUTABLE AS $$
+    SELECT greatest(-2147483647, least(2147483647, date_part('epoch', p_time - timestamptz '1970-01-01Z') / 60))::int
+$$;
+
+-- A subquery e with a row for each event from p_from until p_to, which are SQL for whole minutes. It has the columns of
+-- the keys, block_id, and p_extra, which is place, minute or null. Each column costs time, even if nothing reads it.
+CREATE FUNCTION internal_event_source(p_tenant text, p_types smallint[], p_name text, p_keys text[], p_from text, p_to text, p_extra text)
 RETURNS text LANGUAGE sql STABLE AS $$
     SELECT format($sql$(
-        SELECT b.id AS block_id, generate_series(r.first, r.last) AS place, unnest(b.times[r.first:r.last]) AS us %6$s
+        SELECT b.id AS block_id %6$s %7$s
         FROM pipeline.internal_event_blocks(%1$L, %4$s, %5$s, %2$L, %3$L) AS b
         CROSS JOIN LATERAL (SELECT * FROM (SELECT
-            CASE WHEN b.first_at >= %4$s THEN 1 ELSE width_bucket((extract(epoch FROM %4$s) * 1000000)::bigint - 1, b.times) + 1 END,
-            CASE WHEN b.last_at < %5$s THEN b.events ELSE width_bucket((extract(epoch FROM %5$s) * 1000000)::bigint - 1, b.times) END
-            OFFSET 0) AS r (first, last) WHERE first <= last OFFSET 0) AS r %7$s) AS e$sql$,
+            CASE WHEN b.first_at >= %4$s THEN 1 ELSE width_bucket(pipeline.internal_event_minute(%4$s) - 1, b.minutes) + 1 END,
+            CASE WHEN b.last_at < %5$s THEN b.events ELSE width_bucket(pipeline.internal_event_minute(%5$s) - 1, b.minutes) END
+            OFFSET 0) AS r (first, last) WHERE first <= last OFFSET 0) AS r %8$s) AS e$sql$,
         p_tenant, p_types, p_name, p_from, p_to,
-        string_agg(format(', unnest(%1$s.numbers) AS %1$s_n, unnest(%1$s.codes) AS %1$s_c, %1$s.texts AS %1$s_t', alias), ''),
+        CASE WHEN p_extra = 'minute' THEN ', unnest(b.minutes[r.first:r.last]) AS minute'
+            WHEN p_extra = 'place' OR count(*) = 0 THEN ', generate_series(r.first, r.last) AS place' END,
+        string_agg(format(', %2$s AS %1$s_n, unnest(%1$s.codes) AS %1$s_c, %1$s.texts AS %1$s_t', alias,
+            CASE WHEN k.key LIKE 'data.%' THEN format('unnest(%s.numbers)', alias) ELSE 'NULL::float8' END), ''),
         string_agg(format($sql$ CROSS JOIN pipeline.internal_event_column(b.id, %1$L, r.first, r.last,
             CASE %1$L WHEN 'event_type' THEN (pipeline.internal_event_type_names())[b.event_type] WHEN b.name_key THEN b.name END,
             b.event_type = ANY (%2$L::smallint[]) AND b.name_key IS DISTINCT FROM %1$L, %3$L) AS %4$s$sql$, k.key,
@@ -75,4 +83,4 @@ RETURNS text LANGUAGE sql STABLE AS $$
     FROM (SELECT DISTINCT unnest(array_remove(p_keys, NULL))) AS k (key), pipeline.internal_event_key(k.key, 'name') AS alias
 $$;
 
-REVOKE ALL ON FUNCTION internal_event_column, internal_event_key, internal_event_source FROM PUBLIC;
+REVOKE ALL ON FUNCTION internal_event_column, internal_event_key, internal_event_minute, internal_event_source FROM PUBLIC;

@@ -52,7 +52,7 @@ BEGIN
             n.name IN (SELECT name FROM opened WHERE NOT reads_rare UNION SELECT name FROM fields WHERE rank > $4)
         FROM names n JOIN (SELECT * FROM fields WHERE rank <= $4 UNION ALL SELECT name, NULL, NULL, NULL, 0 FROM names) AS f USING (name)
         WHERE n.rank <= 1000 ORDER BY n.rank, f.rank$sql$,
-        pipeline.internal_event_source(p_tenant, p_types, p_name, filter.keys, '$1', '$2'), filter.sql)
+        pipeline.internal_event_source(p_tenant, p_types, p_name, filter.keys, '$1', '$2', 'place'), filter.sql)
     USING p_from, p_to, p_tenant, p_fields_max;
 END $$;
 

@@ -286,15 +286,16 @@ public sealed class EventApiTests
     [Fact]
     public async Task The_commands_of_the_guide_send_an_event_and_measure_it()
     {
+        const string Queries = "docs/analyze/query-events.md";
         var team = await Team.CreateAsync();
-        async Task<string> RunGuideSectionAsync(string heading)
+        async Task<string> RunGuideSectionAsync(string heading, string page = "docs/send/custom-events.md")
         {
             var script = $$"""
                 INGEST_URL={{team.Url.GetLeftPart(UriPartial.Authority)}}
                 curl() { command curl -H 'X-API-Key: {{TeamHosts.Keys[
                     "admin"
                 ].Text}}' -H 'X-Tenant: {{team.Tenant}}' "$@"; }
-                {{Documentation.Commands("docs/send/custom-events.md", heading)}}
+                {{Documentation.Commands(page, heading)}}
                 """;
             return (await Bash.RunAsync(script, TimeSpan.FromMinutes(1))).Output;
         }
@@ -303,7 +304,25 @@ public sealed class EventApiTests
         await team.Stores.WaitUntilStoredAsync();
 
         Assert.Matches("\"data.sensor\":\"front\".*\"p95\":120000", await RunGuideSectionAsync("Query it"));
-        Assert.Equal("""{"is_readable":true}""", await RunGuideSectionAsync("Query interactions"));
+        Assert.Equal("""{"is_readable":true}""", await RunGuideSectionAsync("Query interactions", Queries));
+
+        var box = Custom(
+            """{"type":"create","annotationType":"box","duration":750,"success":true,"label":"car"}""",
+            type: "annotation"
+        );
+        var returned = Custom("""{"type":"invalid","taskId":"t","reason":"blurred"}""", type: "task_status");
+        await team.TrackAsync([
+            .. new[] { box, returned }.Select(e =>
+            {
+                var now = JsonSerializer.SerializeToNode(e)!;
+                now["timestamp"] = DateTime.UtcNow;
+                return now;
+            }),
+        ]);
+        Assert.Matches(
+            "\"data.label\":\"car\".*\"p50\":750.*\"team\":null.*\"p50\":750.*\"data.reason\":\"blurred\"",
+            await RunGuideSectionAsync("Query work events", Queries)
+        );
     }
 
     [Theory]

@@ -182,16 +182,16 @@ public sealed class FilterSyntaxTests
     }
 
     [Fact]
-    public async Task Null_can_be_combined_with_other_filters_on_its_key_but_two_values_cannot()
+    public async Task Several_values_for_one_key_mean_one_of_them()
     {
         const string Both = "p_conditions => string_to_array($2, ' ')";
         var team = await Shared.Value;
 
         Assert.Equal(["2"], await RowsAsync(team, "name=n&filter=data.v=null&filter=data.v=null&filter=data.v!=a"));
-        Assert.Empty(await RowsAsync(team, "name=n&filter=data.v=null&filter=data.v=a"));
+        Assert.Equal(["3"], await RowsAsync(team, "name=n&filter=data.v=null&filter=data.v=a"));
         Assert.Equal(["absent", "null"], await PanelAsync(Both, "data.v=null data.v=null data.v!=a"));
-        Assert.Empty(await PanelAsync(Both, "data.v=null data.v=a"));
-        await PanelErrorAsync(Both, "data.v=a data.v=b");
+        Assert.Equal(["a", "absent", "null"], await PanelAsync(Both, "data.v=null data.v=a"));
+        Assert.Equal(["1500", "a"], await PanelAsync(Both, "data.v=a data.v=1500"));
     }
 
     [Fact]

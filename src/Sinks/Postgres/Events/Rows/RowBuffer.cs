@@ -176,11 +176,11 @@ sealed class RowBuffer
     /// <summary>Writes a bytea, or text that is already encoded as UTF-8.</summary>
     public void WriteBytes(ReadOnlySpan<byte> value) => value.CopyTo(AllocateValue(value.Length));
 
-    /// <summary>Writes a bigint[].</summary>
-    public void WriteArray(long[] values)
+    /// <summary>Writes an integer[].</summary>
+    public void WriteArray(int[] values)
     {
         if (IsCopying)
-            WriteArray(values, typeOid: 20, sizeof(long), BinaryPrimitives.WriteInt64BigEndian);
+            WriteArray(values, typeOid: 23, sizeof(int), BinaryPrimitives.WriteInt32BigEndian);
         else
             WriteText($"{{{string.Join(',', values)}}}");
     }

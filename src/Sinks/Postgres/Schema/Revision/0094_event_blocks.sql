@@ -15,7 +15,8 @@ CREATE TABLE event_blocks (
     has_cut_fields boolean NOT NULL,
     tenant         text COLLATE "C" NOT NULL,
     name           text COLLATE "C" NOT NULL,
-    times          bigint[] NOT NULL,
+    minutes        int[] NOT NULL,
+    times          bytea NOT NULL,
     places         bytea NOT NULL,
     rare           json NOT NULL
 );
@@ -35,11 +36,13 @@ CREATE TABLE event_columns (
 );
 
 -- No plan uses statistics of these columns, which would be slow to collect and hold copies of personal data.
-ALTER TABLE event_blocks ALTER times SET STATISTICS 0, ALTER places SET STATISTICS 0, ALTER rare SET STATISTICS 0;
+ALTER TABLE event_blocks ALTER minutes SET STATISTICS 0, ALTER times SET STATISTICS 0,
+    ALTER places SET STATISTICS 0, ALTER rare SET STATISTICS 0;
 ALTER TABLE event_columns ALTER numbers SET STATISTICS 0, ALTER codes SET STATISTICS 0, ALTER texts SET STATISTICS 0;
 DO $$
 BEGIN
-    ALTER TABLE event_blocks ALTER times SET COMPRESSION lz4, ALTER places SET COMPRESSION lz4, ALTER rare SET COMPRESSION lz4;
+    ALTER TABLE event_blocks ALTER minutes SET COMPRESSION lz4, ALTER times SET COMPRESSION lz4,
+        ALTER places SET COMPRESSION lz4, ALTER rare SET COMPRESSION lz4;
     ALTER TABLE event_columns ALTER numbers SET COMPRESSION lz4, ALTER codes SET COMPRESSION lz4, ALTER texts SET COMPRESSION lz4;
 EXCEPTION WHEN feature_not_supported THEN
     -- A server that was built without lz4 uses pglz, which is slower.
