@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import {
   api,
+  box,
   button,
   chooseFromMenu,
   createKey,
@@ -9,6 +10,7 @@ import {
   expectAccessible,
   MARKUP,
   open,
+  storeEvents,
   test,
 } from './support.js';
 
@@ -199,15 +201,41 @@ test('a share is a percentage with its condition, in English and in Chinese', as
   await expect(card).not.toContainText(/limit|frame was/);
 });
 
-test('the dialog refuses an alert that could not check its groups', async ({ page }) => {
+test('an alert on work events watches each team, and links back to its chart', async ({ page }) => {
   const { key } = await createTenant();
-  await send(
-    key,
-    Array.from({ length: 300 }, (_, id) => [0, { id }]),
+  await storeEvents(key, [box({ label: 'car', duration: 900 }), box({ label: 'bike', duration: 5000 })]);
+  await api(key, 'PUT', 'team/people/ada', { team: 'red' });
+  const filter = JSON.stringify(['car', 'bus'].map(label => ['data.label', '=', label]));
+  const chart = { type: 'annotation', field: 'data.duration', statistic: 'max', group: 'team', filter };
+  await open(page, key, `events?${new URLSearchParams(chart)}`);
+  await button(page, 'Alert when…').click();
+  await page.getByLabel('Upper limit').fill('500');
+  await button(page, 'Create alert').click();
+
+  const card = page.getByRole('region', { name: 'annotation-max-high' });
+  await expect(card).toContainText(/team=red.*was 900, above the limit of 500/, JUDGED);
+  await expect(card).toContainText(
+    'Annotations · Maximum of data.duration · Daily · Above 500 · data.label = car or data.label = bus · For each Team',
   );
+  await card.getByRole('link', { name: 'Open the chart' }).click();
+  expect(Object.fromEntries(new URL(page.url()).searchParams)).toMatchObject(chart);
+});
+
+test('the dialog previews some of 300 groups, and refuses more than an alert can check', async ({ page }) => {
+  const { key } = await createTenant();
+  await storeEvents(
+    key,
+    Array.from({ length: 10_001 }, (_, id) => ({ event_type: 'custom', data: { name: 'frame', id, site: id % 300 } })),
+  );
+  await open(page, key, 'events?name=frame&group=data.site');
+  await button(page, 'Alert when…').click();
+  await page.getByLabel('Upper limit').fill('500');
+  await expect(page.getByRole('dialog').locator('.badge')).toHaveText('OK');
+  await expect(page.getByRole('dialog')).toContainText('only some of the groups');
+
   await open(page, key, 'events?name=frame&group=data.id');
   await button(page, 'Alert when…').click();
-  await expect(page.getByRole('dialog')).toContainText('more than 100 groups');
+  await expect(page.getByRole('dialog')).toContainText('each takes up to 10000');
 
   await page.getByLabel('Upper limit').fill('5');
   await button(page, 'Create alert').click();

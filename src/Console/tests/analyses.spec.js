@@ -5,6 +5,7 @@ import { learnWorkingDays } from '../src/analyses/trend/workingDays.ts';
 import { bridgeDaysOff } from '../src/ui/chartGaps.ts';
 import {
   api,
+  box,
   button,
   createKey,
   createTenant,
@@ -16,6 +17,7 @@ import {
   QUOTED,
   sendFile,
   setting,
+  storeEvents,
   test,
 } from './support.js';
 
@@ -161,6 +163,26 @@ test('a custom event is analyzed from the form, and from its chart with its filt
   await run(page, 'mean');
   await expect(result(page).getByRole('status')).toHaveText('55');
   await expect(result(page)).toContainText('Mean · max · data.ms · load · data.ms>=20 · ');
+});
+
+test('work events are analyzed from their chart, and can be chosen beside a name', async ({ page }) => {
+  const { key } = await createTenant();
+  const timestamp = `${daysAgo(1)}T09:00:00Z`;
+  await storeEvents(key, [
+    box({ duration: 700 }, { timestamp }),
+    { event_type: 'custom', timestamp, data: { name: 'annotation', ms: 3 } },
+  ]);
+
+  await open(page, key, 'events?type=annotation&field=data.duration&statistic=max');
+  await page.getByRole('link', { name: 'Analyze', exact: true }).click();
+  await run(page, 'max');
+  await expect(result(page).getByRole('status')).toHaveText('700');
+  await expect(result(page)).toContainText('data.duration · Annotations · ');
+
+  await setting(page, 'Event').selectOption({ label: 'annotation' });
+  await expect(setting(page, 'Field')).toHaveValue('data.ms');
+  await run(page, 'max');
+  await expect(result(page).getByRole('status')).toHaveText('3');
 });
 
 test('a long analysis runs as a job without RabbitMQ', async ({ page }) => {

@@ -1,6 +1,8 @@
 import { execSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import {
   api,
+  box,
   button,
   createKey,
   createTenant,
@@ -14,6 +16,7 @@ import {
   open,
   readTable,
   setting,
+  storeEvents,
   test,
 } from './support.js';
 
@@ -306,14 +309,142 @@ test('the axis covers negative and very small values', async ({ page }) => {
   }
 });
 
+test('work events are charted by label and team, apart from a custom event with the name of their type @journey', async ({
+  page,
+}) => {
+  const { key } = await createTenant();
+  await storeEvents(key, [
+    box({ label: 'car', duration: 100 }),
+    box({ label: 'car', duration: 300 }),
+    box({ label: 'bus', duration: 900 }, { user_id: 'bo' }),
+    box({ label: 'bike', duration: 50 }, { user_id: 'bo' }),
+    { event_type: 'custom', data: { name: 'annotation', duration: 7 } },
+  ]);
+  await api(key, 'PUT', 'team/people/ada', { team: 'red' });
+
+  await open(page, key, 'events');
+  await expect(page).toHaveURL(/type=annotation/);
+  await expectRows(page, 'All events', [
+    { Name: 'Annotations Type', Count: '4' },
+    { Name: 'annotation', Count: '1' },
+  ]);
+  await setting(page, 'Field').selectOption('data.duration');
+  await setting(page, 'Group by').selectOption('Team');
+  await expectRows(page, TABLE, [
+    { Team: '(none)', Mean: '475' },
+    { Team: 'red', Mean: '200' },
+  ]);
+
+  await setting(page, 'Group by').selectOption('data.label');
+  const dialog = page.getByRole('dialog');
+  for (const label of ['car', 'bus']) {
+    await button(page, 'Add a filter').click();
+    await dialog.getByRole('combobox').first().selectOption('data.label');
+    await dialog.getByRole('textbox', { name: 'Value' }).fill(label);
+    await button(dialog, 'Apply').click();
+  }
+  await page.reload();
+  await expectRows(page, TABLE, [{ 'data.label': 'bus' }, { 'data.label': 'car' }]);
+  await expectAccessible(page);
+  await button(page, 'List events').click();
+  await expect(dialog).toContainText('data.label = car or data.label = bus');
+  await expect(dialog.getByRole('row')).toHaveCount(4);
+  await button(dialog, 'Close').click();
+  await link(page, 'car').click();
+  await expectRows(page, TABLE, [{ 'data.label': 'car', Count: '2' }]);
+
+  await link(page, 'annotation').click();
+  await expectRows(page, TABLE, [{ Count: '1' }]);
+  expect(new URL(page.url()).searchParams.has('type')).toBe(false);
+});
+
+test('a hidden text is called hidden, and the request on the page opens it', async ({ page }) => {
+  const { key, tenant } = await createTenant();
+  await storeEvents(key, [
+    { event_type: 'task_status', data: { type: 'mark_invalid', taskId: 't', reason: 'blurred' } },
+  ]);
+  const main = page.getByRole('main');
+  await open(page, await createKey('reader', { tenant }), 'events');
+  await expect(main).toContainText('The texts of data.reason and data.taskId are hidden');
+  await button(page, 'List events').click();
+  await expect(page.getByRole('dialog')).toContainText('the scope operations');
+
+  await open(page, key, 'events?type=task_status&group=data.reason');
+  await expectRows(page, TABLE, [{ 'data.reason': '(hidden or none)' }]);
+  await expect(main).not.toContainText(/missing|No event in this period has|blurred/);
+  await expectAccessible(page);
+  await api(key, ...(await main.locator('code').textContent()).split(' '));
+  await page.reload();
+  await expectRows(page, TABLE, [{ 'data.reason': 'blurred' }]);
+  await expect(main).toContainText('The texts of data.taskId are hidden');
+});
+
+test('the chart draws the groups in which the statistic is highest, however small they are', async ({ page }) => {
+  const { key } = await createTenant();
+  const load = (site, ms) => ({ event_type: 'custom', data: { name: 'load', site, ms } });
+  await storeEvents(key, [...Array.from({ length: 240 }, (_, i) => load(`s${i % 120}`, i % 120)), load('slow', 9000)]);
+  await open(page, key, 'events?name=load&field=data.ms&statistic=p95&group=data.site');
+
+  const top = ['slow', 's119', 's118', 's117', 's116'];
+  await expect.poll(async () => Object.keys(await readChart(page, 0.5))).toEqual(top);
+  expect((await readTable(page, TABLE)).slice(0, 5).map(row => row['data.site'])).toEqual(top);
+  await expect(page.getByText('top 5 groups by “p95”')).toBeVisible();
+  await expect(page.getByText('top 100 groups by “p95”')).toBeVisible();
+});
+
+test('sorting the list of events finds the highest values beyond the newest 500', async ({ page }) => {
+  const { key } = await createTenant();
+  const start = Date.parse(`${day(1)}T08:00Z`);
+  const events = Array.from({ length: 600 }, (_, i) =>
+    box(
+      { duration: [50_000, 1][i] ?? 100, corner: [i, [2, 3]] },
+      { event_id: randomUUID(), timestamp: new Date(start + 1000 * i).toISOString() },
+    ),
+  );
+  await storeEvents(key, events);
+  await open(page, key, 'events?type=annotation&field=data.duration');
+  await button(page, 'List events').click();
+  const dialog = page.getByRole('dialog');
+  const first = dialog.getByRole('row').nth(1);
+  await expect(first).toContainText(events[599].event_id);
+
+  const header = dialog.getByRole('button', { name: /^data.duration/ });
+  await header.click();
+  await expect(first).toContainText(events[0].event_id);
+  await expect(first).toContainText('corner [0,[2,3]]');
+  await expect(dialog).toContainText('the first 500 by data.duration');
+  await expect(header).toBeFocused();
+  await header.click();
+  await expect(first).toContainText(events[1].event_id);
+  await expectAccessible(page);
+  const file = await downloadedText(page, dialog.getByRole('button', { name: /as CSV/ }));
+  expect(file.trim().split('\n')).toHaveLength(601);
+});
+
+test('a point of a share lists only the events that both its filters and its condition allow', async ({ page }) => {
+  const { key } = await createTenant();
+  const timestamp = `${day(1)}T12:00:00Z`;
+  await storeEvents(
+    key,
+    ['car', 'bus', 'bike'].map(label => box({ label, duration: 1 }, { timestamp })),
+  );
+  const oneOf = (...labels) => JSON.stringify(labels.map(label => ['data.label', '=', label]));
+  const chart = { type: 'annotation', statistic: 'share', filter: oneOf('car', 'bus'), share: oneOf('bus', 'bike') };
+  await open(page, key, `events?${new URLSearchParams({ ...chart, from: day(1), to: day(1), bucket: 'day' })}`);
+
+  await expect.poll(() => readChart(page, 0.5)).toEqual({ Share: '50%' });
+  await page.locator('.u-over').click();
+  await expect(page.getByRole('dialog').getByRole('row')).toHaveText([/Time/, /label bus/]);
+});
+
 test.describe('in a Chinese browser', () => {
   test.use({ locale: 'zh-CN' });
 
-  test('the page says why the texts of interactions are missing', async ({ page }) => {
+  test('the page says that the texts of interactions are hidden', async ({ page }) => {
     const team = await createTenant();
     await track(page, team, (tracker, [fields]) => tracker.trackEvent('layer_shown', fields), [{ layer: 'roads' }]);
     await open(page, team.key, 'events?group=data.layer');
-    await expectRows(page, '整个时段', [{ 'data.layer': '（无）', 数量: '1' }]);
-    await expect(page.getByText('因此计为缺失')).toBeVisible();
+    await expectRows(page, '整个时段', [{ 'data.layer': '（已隐藏或无）', 数量: '1' }]);
+    await expect(page.getByText('data.layer 的文本已隐藏')).toContainText('type=user_interaction&field=data.layer');
   });
 });

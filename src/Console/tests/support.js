@@ -46,6 +46,26 @@ export async function api(key, method, path, body) {
   return text ? JSON.parse(text) : undefined;
 }
 
+/** Sends events to an empty tenant, and waits until they can be queried. By default, they are ada's and occur now. */
+export async function storeEvents(key, events) {
+  const defaults = { timestamp: new Date().toISOString(), user_id: 'ada', project_id: 'p' };
+  for (let i = 0; i < events.length; i += 500) {
+    const batch = events.slice(i, i + 500).map(event => ({ event_id: randomUUID(), ...defaults, ...event }));
+    await api(key, 'POST', 'events/batch', { events: batch });
+  }
+  const count = list => [...list.events, ...list.types].reduce((sum, entry) => sum + entry.count, 0);
+  await expect.poll(async () => count(await api(key, 'GET', 'stats/events'))).toBe(events.length);
+}
+
+/** The event of a box that was drawn. */
+export function box(fields, event = {}) {
+  return {
+    event_type: 'annotation',
+    data: { type: 'create', annotationType: 'box', success: true, ...fields },
+    ...event,
+  };
+}
+
 /** Imports a file through the API, and returns the response. */
 export function sendFile(key, body, settings) {
   const url = `${process.env.INGEST_URL}/api/v1/sources?${new URLSearchParams(settings)}`;

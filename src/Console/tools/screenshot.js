@@ -25,10 +25,14 @@ const page = await browser.newPage({
 page.setDefaultTimeout(120_000);
 page.on('pageerror', error => console.error(error));
 await page.addInitScript(key => key && sessionStorage.setItem('pipeline.key', key), process.env.PIPELINE_API_KEY);
+const loaded = () => page.locator('body:has(h1):not(:has([aria-busy=true]))').waitFor();
 for (let i = 0; i < positionals.length; i += 2) {
   await page.goto(`${process.env.INGEST_URL}/console/${positionals[i]}`);
-  await page.locator('body:has(h1):not(:has([aria-busy=true]))').waitFor();
-  for (const name of values.click) await page.getByRole('button', { name, exact: true }).click();
+  await loaded();
+  for (const name of values.click) {
+    await page.getByRole('button', { name, exact: true }).click();
+    await loaded();
+  }
   await page.mouse.move(0, 0);
   await page.evaluate(() => document.fonts.ready);
   await page.screenshot({ path: positionals[i + 1], fullPage: !values.viewport });

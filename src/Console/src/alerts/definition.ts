@@ -2,26 +2,34 @@
 import {
   type Conditions,
   describeFilter,
+  describeFilters,
   type Filter,
   groupFilter,
   readConditions,
   writeFilters,
 } from '../events/filters';
 import { keyName } from '../events/groups';
+import { subjectName } from '../events/subjects';
 import { BUCKETS, STATISTICS, type Statistic } from '../events/view';
 import { getNumberFormat, language, t } from '../i18n/messages';
 import { pageUrl } from '../shell/location';
 import { periodParams, timeZone } from '../shell/selection';
+import { formatList } from '../ui/format';
 import type { Schedule } from './states';
 
 export interface Definition {
   title?: string;
   time_zone?: string | null;
   parameters?: Record<string, unknown>;
-  input: Partial<Record<TextField, string>> & { filter?: Conditions; share?: Conditions; group_by?: string | string[] };
+  input: Partial<Record<TextField, string>> & {
+    filter?: Conditions;
+    share?: Conditions;
+    value?: string | string[];
+    group_by?: string | string[];
+  };
 }
 
-type TextField = 'name' | 'metric' | 'value' | 'distinct' | 'bucket' | 'each' | 'project_id' | 'user_id' | 'silent_for';
+type TextField = 'name' | 'type' | 'metric' | 'distinct' | 'bucket' | 'each' | 'project_id' | 'user_id' | 'silent_for';
 
 const UNIT_MINUTES: Record<string, number> = { m: 1, h: 60, d: 1440 };
 
@@ -59,7 +67,7 @@ export function describeSchedule(schedule: Schedule): string[] {
   const rule = input.silent_for
     ? [t('No event for {count, plural, one {# minute} other {# minutes}}', { count: toMinutes(input.silent_for) })]
     : [
-        input.name ? describeStatistic(definition) : schedule.metric,
+        readsEvents(definition) ? describeStatistic(definition) : schedule.metric,
         BUCKETS[schedule.bucket as keyof typeof BUCKETS],
         hasDays(schedule) && zone !== timeZone() && t('Days in {zone}', { zone }),
         max && t('Above {limit}', { limit: max }),
@@ -67,19 +75,19 @@ export function describeSchedule(schedule: Schedule): string[] {
         schedule.algorithm !== 'threshold' && schedule.algorithm,
       ];
   return [
-    input.name,
+    readsEvents(definition) && subjectName(input),
     ...rule,
     input.project_id && describeFilter(['project_id', '=', input.project_id]),
-    ...readFilters(definition).map(describeFilter),
+    ...describeFilters(readFilters(definition)),
     key && t('For each {key}', { key: keyName(key) }),
     ...[input.group_by ?? []].flat().map(column => t('Grouped by {keys}', { keys: keyName(column) })),
   ].filter(part => typeof part === 'string');
 }
 
-/** The address of the chart under Events, if the schedule reads a custom event. */
+/** The address of the chart under Events, if the schedule queries events. */
 export function chartUrl(schedule: Schedule): string | undefined {
   const definition = readDefinition(schedule);
-  if (!definition?.input.name) return undefined;
+  if (!definition || !readsEvents(definition)) return undefined;
   const { input } = definition;
   const statistic = readMetric(definition);
   const bucket = input.silent_for ? 'day' : schedule.bucket;
@@ -87,7 +95,8 @@ export function chartUrl(schedule: Schedule): string | undefined {
   return pageUrl('events', {
     ...periodParams(period),
     name: input.name,
-    field: input.value,
+    type: input.type,
+    field: [input.value].flat()[0],
     statistic: statistic === 'values' ? 'max' : statistic,
     distinct: input.distinct,
     share: writeFilters(readConditions(input.share)),
@@ -98,6 +107,10 @@ export function chartUrl(schedule: Schedule): string | undefined {
   });
 }
 
+function readsEvents({ input }: Definition): boolean {
+  return Boolean(input.name ?? input.type);
+}
+
 /** The API infers a metric that is left out. */
 function readMetric({ input }: Definition): string {
   return input.metric ?? (readConditions(input.share).length ? 'share' : input.distinct ? 'distinct_count' : 'count');
@@ -106,10 +119,10 @@ function readMetric({ input }: Definition): string {
 function describeStatistic(definition: Definition): string {
   const [{ input }, metric] = [definition, readMetric(definition)];
   if (metric === 'share')
-    return t('Share with {filter}', { filter: readConditions(input.share).map(describeFilter).join(', ') });
+    return t('Share with {filter}', { filter: describeFilters(readConditions(input.share)).join(', ') });
   const statistic = STATISTICS[metric as Statistic] ?? t("Each event's value");
-  const key = input.distinct ?? input.value;
-  return key ? t('{statistic} of {key}', { statistic, key: keyName(key) }) : statistic;
+  const key = formatList([input.distinct ?? input.value ?? []].flat().map(keyName));
+  return key ? t('{statistic} of {key}', { statistic, key }) : statistic;
 }
 
 function hasDays({ bucket }: Schedule): boolean {

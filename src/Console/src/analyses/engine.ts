@@ -28,7 +28,14 @@ export interface AnalysisInput {
   columns?: Record<string, Numbers>;
   texts?: string[];
   labels?: string[][] | { project_id?: string; question?: string };
-  events?: { metric?: string; project_id?: string; user_id?: string; [setting: string]: unknown };
+  events?: {
+    name?: string;
+    type?: string;
+    metric?: string;
+    project_id?: string;
+    user_id?: string;
+    [setting: string]: unknown;
+  };
 }
 
 export interface AnalysisRequest {

@@ -6,6 +6,7 @@ import type { Schema } from '../api/client';
 import { t } from '../i18n/messages';
 import { formatDate, formatDateTime, sentences } from '../ui/format';
 import type { Condition } from './alertRule';
+import { subjectName } from './subjects';
 import { STATISTICS, type View } from './view';
 
 export type Outcome = Schema<'DraftOutcome'>;
@@ -33,7 +34,7 @@ export function AlertPreview({ view, condition, outcome, hasLimit }: AlertPrevie
     <>
       {charts.length > 0 && (
         <LimitChart
-          name={view.name}
+          name={subjectName(view)}
           label={STATISTICS[view.statistic]}
           charts={charts}
           bucket={view.bucket}
@@ -50,7 +51,10 @@ export function AlertPreview({ view, condition, outcome, hasLimit }: AlertPrevie
         {state !== 'failing' && (
           <p>
             {hasLimit
-              ? sentences(history, !outcome.is_complete && t('The preview was too slow to check every group.'))
+              ? sentences(
+                  history,
+                  !outcome.is_complete && t('The preview checked only some of the groups. The alert checks all.'),
+                )
               : t('Enter a limit to see when the alert would have fired.')}
           </p>
         )}

@@ -6,7 +6,7 @@ import { setParams } from '../shell/location';
 import { compareText } from '../ui/format';
 import { FilterDialog } from './FilterDialog';
 import { FilterLinks } from './FilterLinks';
-import { describeFilter, type Filter, withFilter, writeFilters } from './filters';
+import { describeFilters, type Filter, withFilter, writeFilters } from './filters';
 import { ATTRIBUTES } from './groups';
 import { keyOptions, Select } from './Select';
 import { availableBuckets, bucketParams, COUNTS, GROUP_PARAMS, groupParams, STATISTICS, type View } from './view';
@@ -68,7 +68,7 @@ export function Controls({ view, fields }: { view: View; fields: Schema<'SeenFie
       <div class="row">
         {share.length > 0 && (
           <button type="button" onClick={() => setEditing('share')}>
-            <bdi>{t('Share with {filter}', { filter: share.map(describeFilter).join(', ') })}</bdi>
+            <bdi>{t('Share with {filter}', { filter: describeFilters(share).join(', ') })}</bdi>
           </button>
         )}
         <FilterLinks filters={filters} />
@@ -81,6 +81,7 @@ export function Controls({ view, fields }: { view: View; fields: Schema<'SeenFie
           title={editing === 'share' ? t('Show the share of the events that match') : t('Add a filter')}
           keys={keys.filter(key => key !== 'user_id' && key !== 'project_id')}
           numbers={numbers}
+          addsValues={editing === 'filter'}
           onSubmit={apply}
           onClose={() => setEditing(undefined)}
         />

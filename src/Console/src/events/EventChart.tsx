@@ -4,12 +4,16 @@ import { Chart, type Series } from '../ui/Chart';
 import { formatSignificant } from '../ui/chartScale';
 import { formatDate } from '../ui/format';
 import { Empty } from '../ui/Messages';
-import { type Filter, groupFilter, withFilter } from './filters';
-import { groupId, largestFirst, type Report, type Row, valueName } from './groups';
+import { groupFilter, withGroup, withShare } from './filters';
+import { groupId, highestFirst, type Report, type Row, valueName } from './groups';
 import type { Selection } from './RowsDialog';
+import { subjectName } from './subjects';
 import { STATISTICS, type View } from './view';
 
 const COLORS: Series['color'][] = ['accent', 'series-2', 'series-3', 'series-4', 'muted'];
+
+/** How many groups the chart draws. */
+export const CHART_GROUPS = COLORS.length;
 
 const MINUTE_STEPS = [5, 15, 30, 60, 120, 240, 360, 720];
 
@@ -25,6 +29,7 @@ const DATE_PARTS: Record<View['bucket'], Intl.DateTimeFormatOptions> = {
 
 interface EventChartProps {
   view: View;
+  /** The buckets of the groups to draw. */
   report: Report;
   /** One row for each group. */
   totals: Row[];
@@ -36,7 +41,8 @@ export function EventChart({ view, report, totals, onSelect }: EventChartProps):
   if (totals.length === 0)
     return <Empty title={t('No events in this period')}>{t('Change the period or the filters.')}</Empty>;
 
-  const shown = largestFirst(totals).slice(0, COLORS.length);
+  const drawn = new Set(report.rows.filter(row => !row.is_other).map(groupId));
+  const shown = highestFirst(totals, statistic).filter(row => drawn.has(groupId(row)));
   const [first, end] = view.bucket === 'minute' ? findBusyMinutes(report) : [0, undefined];
   const buckets = report.buckets.slice(first, end);
   const labels = buckets.map(start => formatDate(start, DATE_PARTS[view.bucket]));
@@ -44,18 +50,12 @@ export function EventChart({ view, report, totals, onSelect }: EventChartProps):
   const [factor, unit] = statistic === 'share' ? [100, '%'] : [1, ''];
 
   function select(bucket: number, series: number): void {
-    const row = shown[series];
-    const group = Object.entries(row?.is_other ? {} : (row?.group ?? {}));
-    const filters = group.map(([key, value]) => groupFilter(key, value ?? null)).reduce(withFilter, view.filters);
-    // The API takes only one = with a value for a key.
-    const isEquality = ([, operator, value]: Filter): boolean => operator === '=' && value !== null;
-    const isFree = (filter: Filter): boolean =>
-      !isEquality(filter) || !filters.some(other => other[0] === filter[0] && isEquality(other));
+    const group = Object.entries(shown[series]?.group ?? {});
+    const filters = group.map(([key, value]) => groupFilter(key, value ?? null)).reduce(withGroup, view.filters);
     onSelect({
       title: labels[bucket] ?? '',
       window: { from: buckets[bucket], to: report.buckets[first + bucket + 1] ?? report.window.to ?? undefined },
-      filters: [...filters, ...view.share.filter(isFree)],
-      hasOtherGroups: row?.is_other,
+      filters: withShare(filters, view.share),
     });
   }
 
@@ -74,7 +74,7 @@ export function EventChart({ view, report, totals, onSelect }: EventChartProps):
   return (
     <>
       <Chart
-        description={t('{name} over time', { name: view.name })}
+        description={t('{name} over time', { name: subjectName(view) })}
         dates={buckets}
         labels={labels}
         steps={view.bucket === 'minute' ? MINUTE_STEPS : undefined}
@@ -83,8 +83,13 @@ export function EventChart({ view, report, totals, onSelect }: EventChartProps):
         unit={unit}
         onSelect={select}
       />
-      {totals.length > COLORS.length && (
-        <p class="muted small">{t('The chart shows the {count, number} largest groups.', { count: COLORS.length })}</p>
+      {totals.length > CHART_GROUPS && (
+        <p class="muted small">
+          {t('The chart shows the top {count, number} groups by “{statistic}” over the whole period.', {
+            count: CHART_GROUPS,
+            statistic: STATISTICS[statistic],
+          })}
+        </p>
       )}
     </>
   );

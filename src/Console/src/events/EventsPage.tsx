@@ -7,7 +7,6 @@ import { useQuery } from '../api/useQuery';
 import { FirstEvent } from '../firstEvent/FirstEvent';
 import { t } from '../i18n/messages';
 import { PeriodFilter, ProjectFilter, TimeZoneFilter } from '../shell/Filters';
-import { Incomplete } from '../shell/Incomplete';
 import { currentUrl, navigate, pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import { selectedProject, selectedWindow } from '../shell/selection';
@@ -15,48 +14,58 @@ import { Card } from '../ui/Card';
 import { ActionButton } from '../ui/Form';
 import { formatList } from '../ui/format';
 import { Icon } from '../ui/Icon';
-import { Banner, Empty, Load } from '../ui/Messages';
+import { Badge, Banner, Empty, Load } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 import { AlertDialog } from './AlertDialog';
 import { Controls } from './Controls';
 import { CopyAs } from './CopyAs';
-import { EventChart } from './EventChart';
+import { CHART_GROUPS, EventChart } from './EventChart';
+import { HiddenTexts, MissingEvents } from './Gaps';
 import { GroupTable } from './GroupTable';
 import { keyName, valueName } from './groups';
 import { RowsDialog, type Selection } from './RowsDialog';
+import { findListed, type ListedSubject, listSubjects, readSubject, type Subject, subjectName } from './subjects';
 import { analysisUrl, readView, SERIES, toQuery, type View } from './view';
 import './events.css';
 
-const NAME_COLUMNS: Column<Schema<'SeenEvent'>>[] = [
-  {
-    label: t('event::Name'),
-    value: event => event.name,
-    cell: ({ name }) => (
-      <a href={pageUrl('events', { name, bucket: param('bucket') })} aria-current={name === param('name')}>
-        {name}
-      </a>
-    ),
-  },
-  { label: t('result::Count'), isNumber: true, value: event => event.count },
-];
+function subjectColumns(selected?: ListedSubject): Column<ListedSubject>[] {
+  return [
+    {
+      label: t('event::Name'),
+      value: ({ subject }) => subjectName(subject),
+      cell: listed => (
+        <>
+          <a
+            href={pageUrl('events', { ...listed.subject, bucket: param('bucket') })}
+            aria-current={listed === selected}
+          >
+            {subjectName(listed.subject)}
+          </a>{' '}
+          {listed.subject.type && <Badge tone="neutral">{t('event::Type')}</Badge>}
+        </>
+      ),
+    },
+    { label: t('result::Count'), isNumber: true, value: ({ seen }) => seen.count },
+  ];
+}
 
 export function EventsPage(): VNode {
   const names = useLiveQuery('/api/v1/stats/events', { query: { ...selectedWindow(), project_id: selectedProject() } });
-  const name = param('name') ?? names.data?.events[0]?.name;
+  const subject = readSubject() ?? (names.data && listSubjects(names.data)[0]?.subject);
   const [hasArrived, setHasArrived] = useState(false);
   // A shared link must keep its event when another one becomes the most frequent.
   useLayoutEffect(() => {
-    if (name !== param('name')) navigate(currentUrl({ name }), { replace: true });
+    if (subject && !readSubject()) navigate(currentUrl({ ...subject }), { replace: true });
   });
   return (
-    <Page title={t('Events')} controls={<EventFilters name={name} />}>
+    <Page title={t('Events')} controls={<EventFilters subject={subject} />}>
       <Load query={names}>
         {list =>
-          name ? (
-            <Explorer list={list} view={readView(name)} />
+          subject ? (
+            <Explorer list={list} view={readView(subject)} />
           ) : (
             <>
-              <Incomplete title={t('Some events may be missing.')} reasons={list.incomplete_reasons} />
+              <MissingEvents reasons={list.incomplete_reasons} />
               {me.project_id ? (
                 <Empty title={t('No events in this period')}>{t('Choose another period.')}</Empty>
               ) : (
@@ -81,9 +90,9 @@ export function EventsPage(): VNode {
 }
 
 /** The usual list of projects lacks those that have only custom events. */
-function EventFilters({ name }: { name?: string }): VNode {
-  const query = { ...selectedWindow(), name, group_by: 'project_id' };
-  const { data } = useQuery(SERIES, name && !me.project_id ? { query } : null);
+function EventFilters({ subject }: { subject?: Subject }): VNode {
+  const query = { ...selectedWindow(), ...subject, group_by: 'project_id' };
+  const { data } = useQuery(SERIES, subject && !me.project_id ? { query } : null);
   const projects = data?.rows.flatMap(row =>
     row.group.project_id ? { project_id: row.group.project_id, project_name: valueName(data, row, 'project_id') } : [],
   );
@@ -97,14 +106,16 @@ function EventFilters({ name }: { name?: string }): VNode {
 }
 
 function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VNode {
-  const event = list.events.find(({ name }) => name === view.name);
+  const subjects = listSubjects(list);
+  const listed = findListed(subjects, view);
   const query = { ...toQuery(view), bucket: view.bucket };
-  const series = useLiveQuery(SERIES, { query });
+  const series = useLiveQuery(SERIES, { query: { ...query, groups: CHART_GROUPS } });
   // The percentiles of the whole window can't be computed from those of its buckets.
   const totals = useLiveQuery(SERIES, { query: toQuery(view) });
   const [selection, setSelection] = useState<Selection>();
   const [isAlerting, setIsAlerting] = useState(false);
   const missing = totals.data?.missing_fields ?? [];
+  const hidden = totals.data?.hidden_fields ?? [];
   const whole = { title: t('Whole period'), window: selectedWindow(), filters: view.filters };
   const listButton = (
     <button key="list" type="button" class="quiet" onClick={() => setSelection(whole)}>
@@ -125,15 +136,20 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
     <ActionButton
       key={format}
       class="quiet"
-      onClick={() => download(SERIES, { query: { ...query, format } }, `${view.name}.${format}`)}
+      onClick={() => download(SERIES, { query: { ...query, format } }, `${view.name ?? view.type}.${format}`)}
     >
       <Icon name="download" /> {format.toUpperCase()}
     </ActionButton>
   ));
   return (
     <>
-      <Incomplete title={t('Some events may be missing.')} reasons={totals.data?.incomplete_reasons ?? []} />
-      {event && missing.length > 0 && (
+      <MissingEvents reasons={totals.data?.incomplete_reasons} />
+      {hidden.length > 0 && (
+        <Banner tone="warn">
+          <HiddenTexts subject={view} keys={hidden} />
+        </Banner>
+      )}
+      {listed && missing.length > 0 && (
         <Banner tone="warn">
           {t('No event in this period has {fields}.', { fields: formatList(missing.map(keyName)) })}
         </Banner>
@@ -142,13 +158,13 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
         <Table
           title={t('All events')}
           subtitle={list.has_more && t('Only the most frequent are listed.')}
-          columns={NAME_COLUMNS}
-          rows={list.events}
-          pageSize={8}
+          columns={subjectColumns(listed)}
+          rows={subjects}
+          pageSize={10}
           empty={<p class="muted">{t('No events in this period')}</p>}
         />
         <Card
-          title={view.name}
+          title={subjectName(view)}
           actions={[
             alertButton,
             analyzeLink,
@@ -157,7 +173,7 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
             downloads,
           ]}
         >
-          <Controls view={view} fields={event?.fields ?? []} />
+          <Controls view={view} fields={listed?.seen.fields ?? []} />
           <Load query={totals}>
             {({ rows }) => (
               <Load query={series}>
@@ -165,11 +181,10 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
               </Load>
             )}
           </Load>
-          {event?.has_hidden_texts && (
-            <p class="muted small">{t('Text fields are hidden until an operator makes them readable.')}</p>
-          )}
-          {event?.needs_replay && (
-            <p class="muted small">{t('Nested fields of older events appear after an operator runs a replay.')}</p>
+          {listed?.seen.has_hidden_texts && hidden.length === 0 && (
+            <p class="muted small">
+              <HiddenTexts subject={view} keys={listed.seen.hidden_fields.map(name => `data.${name}`)} />
+            </p>
           )}
         </Card>
       </div>

@@ -14,11 +14,13 @@ interface FilterDialogProps {
   keys: string[];
   /** The keys that can be compared with a number. */
   numbers: string[];
+  /** Whether a filter with = adds to the values that its key already allows. */
+  addsValues: boolean;
   onSubmit: (filter: Filter) => void;
   onClose: () => void;
 }
 
-export function FilterDialog({ title, keys, numbers, onSubmit, onClose }: FilterDialogProps): VNode {
+export function FilterDialog({ title, keys, numbers, addsValues, onSubmit, onClose }: FilterDialogProps): VNode {
   const [key, setKey] = useState(keys[0] ?? '');
   const [chosen, setChosen] = useState('=');
   const operators = [
@@ -28,6 +30,10 @@ export function FilterDialog({ title, keys, numbers, onSubmit, onClose }: Filter
   const choice = operators.some(([option]) => option === chosen) ? chosen : '=';
   const operator = choice.replace('null', '') as Filter[1];
   const isComparison = !['=', '!='].includes(operator);
+  const hint =
+    operator === '!='
+      ? t('Events without this field match too.')
+      : operator === '=' && addsValues && t('To allow several values, add a filter for each.');
 
   function submit({ value }: Record<string, string>): void {
     onSubmit([key, operator, value?.trim() ?? null]);
@@ -40,7 +46,7 @@ export function FilterDialog({ title, keys, numbers, onSubmit, onClose }: Filter
         <Select label={t('Field')} value={key} options={keyOptions(keys)} onChange={setKey} />
         <Select label={t('Comparison')} value={choice} options={operators} onChange={setChosen} />
         {!(choice in PRESENCE) && (
-          <Field label={t('Value')} hint={operator === '!=' && t('Events without this field match too.')}>
+          <Field label={t('Value')} hint={hint}>
             {isComparison ? <NumberInput name="value" required /> : <input name="value" />}
           </Field>
         )}

@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { t } from '../i18n/messages';
 import { formatWindow } from '../ui/format';
 import { type Column, Table } from '../ui/Table';
-import { groupId, keyName, largestFirst, type Report, type Row, valueName } from './groups';
+import { groupId, highestFirst, keyName, type Report, type Row, valueName } from './groups';
 import { FIELD_STATISTICS, filterUrl, formatStatistic, STATISTICS, type Statistic, type View } from './view';
 
 const UNMEASURED: Column<Row>[] = [
@@ -40,13 +40,14 @@ export function GroupTable({ view, report }: { view: View; report: Report }): VN
       title={t('Whole period')}
       subtitle={formatWindow(report.window)}
       columns={[...view.groups.map(groupColumn), ...numbers]}
-      rows={largestFirst(report.rows)}
+      rows={highestFirst(report.rows, view.statistic)}
       rowKey={groupId}
       empty={null}
       footer={
         report.rows.some(row => row.is_other) && (
           <p class="muted small">
-            {t('The row (other) combines all but the {count, number} largest groups.', {
+            {t('The row (other) combines all but the top {count, number} groups by “{statistic}”.', {
+              statistic: STATISTICS[view.statistic],
               count: report.rows.length - 1,
             })}
           </p>

@@ -45,7 +45,7 @@ export function includesCurrent({ statistic }: View, condition: Condition): bool
  */
 export function toSchedule(view: View, condition: Condition, limit: number, from: string): object {
   const { statistic, bucket } = view;
-  const selected = selectEvents(view.name, view.filters);
+  const selected = selectEvents(view, view.filters);
   const [key] = view.groups;
   const each = key === 'user_id' ? 'user' : key === 'project_id' ? 'project' : key;
   const events = {
@@ -82,7 +82,7 @@ export function toSchedule(view: View, condition: Condition, limit: number, from
  * filters, and the title of an alert that selects a person.
  */
 export function chooseName(view: View, condition: Condition, title: string, taken: { name: string }[]): string {
-  const event = slug(view.name, 36) || 'event';
+  const event = slug(view.name ?? view.type ?? '', 36) || 'event';
   const suffix = condition === 'stops' ? 'stops' : `${view.statistic}-${condition === 'max' ? 'high' : 'low'}`;
   const selectsPerson = [...view.filters, ...view.share].some(([key]) => PERSON_KEY.test(key));
   const base = (!selectsPerson && slug(title, 60)) || `${event}-${suffix}`;

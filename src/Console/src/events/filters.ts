@@ -26,6 +26,22 @@ export function describeFilter([key, operator, value]: Filter): string {
     : t('{key} has a value', { key: keyName(key) });
 }
 
+/** A phrase for each condition that an event must meet. */
+export function describeFilters(filters: Filter[]): string[] {
+  return groupAlternatives(filters).map(alternatives => alternatives.map(describeFilter).join(` ${t('filter::or')} `));
+}
+
+/** An event must match one filter of each list. Of a key's filters with =, one is enough. */
+export function groupAlternatives(filters: Filter[]): Filter[][] {
+  return [...new Set(filters.map(filter => filters.find(other => isAlternative(filter, other)) ?? filter))].map(first =>
+    filters.filter(other => other === first || isAlternative(first, other)),
+  );
+}
+
+function isAlternative(a: Filter, b: Filter): boolean {
+  return a[0] === b[0] && a[1] === '=' && b[1] === '=';
+}
+
 export function escapeKey(key: string): string {
   return key.replace(/[\\,=<>!]|[ \u00a0\u3000]$/g, '\\$&');
 }
@@ -36,12 +52,29 @@ export function filterText([key, operator, value, isExact]: Filter): string {
   return `${escapeKey(key)}${operator}${isEscaped ? '\\' : ''}${value}`;
 }
 
-/** Adds a filter. It replaces one with the same key and operator, unless both exclude a value. */
+/** Adds a filter. A comparison replaces the same one with another number. */
 export function withFilter(filters: Filter[], added: Filter): Filter[] {
   const [key, operator, value] = added;
   const isReplaced = (old: Filter): boolean =>
-    old[0] === key && old[1] === operator && (operator !== '!=' || old[2] === value);
+    old[0] === key && old[1] === operator && (!['=', '!='].includes(operator) || old[2] === value);
   return [...filters.filter(old => !isReplaced(old)), added];
+}
+
+/** Narrows the filters to one group, which replaces the other allowed values of its key. */
+export function withGroup(filters: Filter[], group: Filter): Filter[] {
+  return [...filters.filter(old => !isAlternative(old, group)), group];
+}
+
+/**
+ * Narrows the filters to the events that count toward a share. Adding its values to those of the same key would widen
+ * them. If the two have no value in common, the filters' values stay.
+ */
+export function withShare(filters: Filter[], share: Filter[]): Filter[] {
+  const narrowed = groupAlternatives(filters).flatMap(alternatives => {
+    const common = alternatives.filter(one => share.some(other => isAlternative(one, other) && one[2] === other[2]));
+    return common.length > 0 ? common : alternatives;
+  });
+  return [...narrowed, ...share.filter(one => !filters.some(other => isAlternative(one, other)))];
 }
 
 /** The value of a URL parameter. */

@@ -4,7 +4,8 @@ import { t } from '../i18n/messages';
 import { currentUrl, type Params, pageUrl, param } from '../shell/location';
 import { periodParams, rangeParams, selectedProject, selectedWindow } from '../shell/selection';
 import { formatSignificant } from '../ui/chartScale';
-import { escapeKey, type Filter, filterText, groupFilter, readFilters, withFilter, writeFilters } from './filters';
+import { escapeKey, type Filter, filterText, groupFilter, readFilters, withGroup, writeFilters } from './filters';
+import type { Subject } from './subjects';
 
 export const SERIES = '/api/v1/stats/events/series';
 export const ROWS = '/api/v1/stats/events/rows';
@@ -34,8 +35,7 @@ export type Statistic = keyof typeof STATISTICS;
 export type SeriesQuery = NonNullable<Input<'get', typeof SERIES>['query']>;
 export type RowsQuery = NonNullable<Input<'get', typeof ROWS>['query']>;
 
-export interface View {
-  name: string;
+export interface View extends Subject {
   field?: string;
   statistic: Statistic;
   /** The key whose different values are counted, if that is the statistic. */
@@ -47,12 +47,13 @@ export interface View {
   filters: Filter[];
 }
 
-export function readView(name: string): View {
+export function readView({ name, type }: Subject): View {
   const [field, share] = [param('field'), readFilters(param('share'))];
   const chosen = readChoice('statistic', field ? STATISTICS : COUNTS) as Statistic | undefined;
   const statistic = chosen && (chosen !== 'share' || share.length > 0) ? chosen : field ? 'mean' : 'count';
   return {
     name,
+    type,
     field,
     statistic,
     distinct: statistic === 'distinct_count' ? (param('distinct') ?? 'user_id') : undefined,
@@ -88,16 +89,17 @@ export function groupParams(groups: string[]): Params {
 /** The address that shows only the events with this value. */
 export function filterUrl({ filters }: View, key: string, value: string | null): string {
   if (key === 'project_id') return currentUrl({ project: value });
-  return currentUrl({ filter: writeFilters(withFilter(filters, groupFilter(key, value))) });
+  return currentUrl({ filter: writeFilters(withGroup(filters, groupFilter(key, value))) });
 }
 
 /** The address of the form that analyzes the chart's events, as far back as `from`. Most algorithms take no groups. */
 export function analysisUrl(
-  { name, field, statistic, distinct, share, bucket, filters }: View,
+  { name, type, field, statistic, distinct, share, bucket, filters }: View,
   from?: string | null,
 ): string {
   return pageUrl('analyses', {
     name,
+    type,
     field,
     statistic,
     distinct,
@@ -109,10 +111,14 @@ export function analysisUrl(
 }
 
 /** The API's parameters that select the events. The API takes the person and the project apart from the filters. */
-export function selectEvents(name: string, filters: Filter[]): Pick<RowsQuery, keyof RowsQuery & keyof SeriesQuery> {
+export function selectEvents(
+  { name, type }: Subject,
+  filters: Filter[],
+): Pick<RowsQuery, keyof RowsQuery & keyof SeriesQuery> {
   const isSeparate = ([key, operator]: Filter): boolean => operator === '=' && ['user_id', 'project_id'].includes(key);
   return {
     name,
+    type,
     project_id: selectedProject(),
     ...Object.fromEntries(filters.filter(isSeparate).map(([key, , value]) => [key, value])),
     filter: filters.filter(filter => !isSeparate(filter)).map(filterText),
@@ -120,13 +126,15 @@ export function selectEvents(name: string, filters: Filter[]): Pick<RowsQuery, k
 }
 
 /** The API's parameters for the whole window. */
-export function toQuery({ name, field, distinct, share, groups, filters }: View): SeriesQuery {
+export function toQuery(view: View): SeriesQuery {
+  const { field, statistic, distinct, share, groups, filters } = view;
   return {
-    ...selectEvents(name, filters),
+    ...selectEvents(view, filters),
     value: field,
     distinct,
     share: share.map(filterText),
     group_by: groups.map(escapeKey).join() || undefined,
+    top_by: groups.length > 0 && statistic !== 'count' ? statistic : undefined,
     ...selectedWindow(),
   };
 }

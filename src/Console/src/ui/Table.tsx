@@ -40,6 +40,8 @@ interface TableProps<Row> extends Omit<CardProps, 'children'> {
   pageSize?: number;
   /** Replaces the download of `rows`, for a table that holds only one page of the API's list. */
   onDownload?: () => unknown;
+  /** Lets a table that holds only one page of the API's list load the first page in the new order. */
+  onSort?: (label: string, isDescending: boolean) => void;
   footer?: ComponentChildren;
 }
 
@@ -75,6 +77,11 @@ export function Table<Row>(props: TableProps<Row>): VNode {
     </button>
   );
 
+  function sortBy(label: string, isDescending: boolean): void {
+    setSort({ label, isDescending });
+    props.onSort?.(label, isDescending);
+  }
+
   function header(column: Column<Row>): VNode {
     const { label, isNumber = false } = column;
     const isSorted = sort?.label === label;
@@ -83,7 +90,7 @@ export function Table<Row>(props: TableProps<Row>): VNode {
     return (
       <th key={label} scope="col" class={cellClass(column)} aria-sort={isSorted ? direction : undefined}>
         {column.value ? (
-          <button type="button" class="sort-button" onClick={() => setSort({ label, isDescending })}>
+          <button type="button" class="sort-button" onClick={() => sortBy(label, isDescending)}>
             {label}
           </button>
         ) : (

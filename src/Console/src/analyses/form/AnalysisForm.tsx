@@ -2,9 +2,9 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { canSeeTeam } from '../../api/identity';
 import { useAsync } from '../../api/useQuery';
+import { readSubject } from '../../events/subjects';
 import { t } from '../../i18n/messages';
 import { listProjects } from '../../shell/Filters';
-import { param } from '../../shell/location';
 import { Card } from '../../ui/Card';
 import { Field, Form } from '../../ui/Form';
 import { toOptions } from '../../ui/options';
@@ -26,7 +26,7 @@ export function AnalysisForm({ algorithms, onSubmit }: AnalysisFormProps): VNode
   const algorithm = (algorithms.find(one => one.name === name) ?? algorithms[0]) as Algorithm;
   const inputs = INPUTS.filter(({ provides }) => provides.some(kind => algorithm.reads.includes(kind)));
   const hasNoWork = useAsync(canSeeTeam() ? 'projects' : null, listProjects).data?.length === 0;
-  const preferred = inputId || (param('name') || hasNoWork ? 'custom' : '');
+  const preferred = inputId || (readSubject() || hasNoWork ? 'custom' : '');
   const input = inputs.find(({ id }) => id === preferred) ?? inputs[0];
 
   const submit = (form: Record<string, string>): unknown =>

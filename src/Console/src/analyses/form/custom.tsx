@@ -1,12 +1,13 @@
-// The fields that select a custom event. A link from its chart fills them in.
+// The fields that select events by their name or type. A link from its chart fills them in.
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { canSeeTeam, me } from '../../api/identity';
 import { useQuery } from '../../api/useQuery';
 import { FilterLinks } from '../../events/FilterLinks';
-import { describeFilter, filterText, readFilters } from '../../events/filters';
+import { describeFilters, filterText, readFilters } from '../../events/filters';
 import { ATTRIBUTES, valueName } from '../../events/groups';
 import { keyOptions, type Option } from '../../events/Select';
+import { findListed, listSubjects, readSubject, subjectId, subjectName } from '../../events/subjects';
 import { COUNTS, readView, SERIES, STATISTICS, selectEvents } from '../../events/view';
 import { t } from '../../i18n/messages';
 import { param } from '../../shell/location';
@@ -19,10 +20,10 @@ import type { Algorithm, AnalysisInput } from '../engine';
 import { initialDays, readWindow, WindowFields } from './window';
 
 export function CustomEventFields({ algorithm }: { algorithm: Algorithm }): VNode {
-  const linked = readView(param('name') ?? '');
+  const linked = readView({});
   const [days, setDays] = useState(initialDays);
+  const [chosenSubject, setSubject] = useState(readSubject);
   const [chosen, setChosen] = useState<Record<string, string | undefined>>({
-    name: linked.name,
     metric: linked.statistic,
     value: linked.field,
     distinct: linked.distinct,
@@ -33,15 +34,15 @@ export function CustomEventFields({ algorithm }: { algorithm: Algorithm }): VNod
   // Without the fields, the form would fall back to a count while other days load.
   const loaded = useRef(list.data);
   loaded.current = list.data ?? loaded.current;
-  const events = loaded.current?.events;
-  const name = chosen.name || events?.[0]?.name;
-  const fields = events?.find(event => event.name === name)?.fields ?? [];
+  const listed = loaded.current ? listSubjects(loaded.current) : [];
+  const subject = chosenSubject ?? listed[0]?.subject;
+  const fields = (subject && findListed(listed, subject)?.seen.fields) ?? [];
   const keys = [...fields.map(field => `data.${field.name}`).sort(compareText), ...ATTRIBUTES.keys()];
   const numbers = keys.filter(key => fields.some(field => field.kind === 'number' && `data.${field.name}` === key));
   // The usual list of projects lacks those that have only custom events.
   const { data } = useQuery(
     SERIES,
-    name && canSeeTeam() ? { query: { ...scope, name, group_by: 'project_id' } } : null,
+    subject && canSeeTeam() ? { query: { ...scope, ...subject, group_by: 'project_id' } } : null,
   );
   const projects = new Map([['', t('All projects')]]);
   if (chosen.project_id) projects.set(chosen.project_id, chosen.project_id);
@@ -53,20 +54,25 @@ export function CustomEventFields({ algorithm }: { algorithm: Algorithm }): VNod
     ([key]) => key !== 'share' || linked.share.length > 0,
   );
   const metric = statistics.find(([key]) => key === chosen.metric)?.[0] ?? 'count';
-  const names = new Set([...(events ?? []).map(event => event.name), ...(name ? [name] : [])]);
+  const subjects = new Map(
+    [...listed.map(one => one.subject), ...(subject ? [subject] : [])].map(one => [subjectId(one), one]),
+  );
   const noGroups: Option[] = algorithm.reads.includes('values') ? [['', t('None')]] : [];
+
+  function chooseSubject(id: string): void {
+    setSubject(subjects.get(id));
+    // Another event has other fields.
+    setChosen({ metric: chosen.metric, project_id: chosen.project_id });
+  }
 
   function select(field: string, label: string, choices: Option[], hint?: string | false): VNode {
     const [value] = choices.find(([key]) => key === chosen[field]) ?? choices[0] ?? [];
-    // Another event has other fields.
-    const kept = field === 'name' ? { metric: chosen.metric, project_id: chosen.project_id } : chosen;
     return (
       <Field label={label} hint={hint}>
         <select
           name={field}
           value={value}
-          required={field === 'name'}
-          onChange={event => setChosen({ ...kept, [field]: event.currentTarget.value })}
+          onChange={event => setChosen({ ...chosen, [field]: event.currentTarget.value })}
         >
           {toOptions(choices)}
         </select>
@@ -77,17 +83,16 @@ export function CustomEventFields({ algorithm }: { algorithm: Algorithm }): VNod
   return (
     <>
       <div class="analysis-fields">
-        {select(
-          'name',
-          t('Event'),
-          [...names].map(one => [one, one]),
-          events?.length === 0 && t('No events in this period'),
-        )}
+        <Field label={t('Event')} hint={loaded.current && listed.length === 0 && t('No events in this period')}>
+          <select value={subject && subjectId(subject)} required onChange={e => chooseSubject(e.currentTarget.value)}>
+            {toOptions([...subjects].map(([id, one]) => [id, subjectName(one)]))}
+          </select>
+        </Field>
         {select(
           'metric',
           t('Statistic'),
           statistics,
-          metric === 'share' && t('Share with {filter}', { filter: linked.share.map(describeFilter).join(', ') }),
+          metric === 'share' && t('Share with {filter}', { filter: describeFilters(linked.share).join(', ') }),
         )}
         {!(metric in COUNTS) && select('value', t('Field'), keyOptions(numbers, chosen.value))}
         {metric === 'distinct_count' && select('distinct', t('Values of'), keyOptions(keys, chosen.distinct))}
@@ -96,6 +101,8 @@ export function CustomEventFields({ algorithm }: { algorithm: Algorithm }): VNod
         {select('project_id', t('Project'), [...projects])}
         <WindowFields isSeries={metric !== 'values'} onDays={setDays} />
       </div>
+      <input type="hidden" name="name" value={subject?.name ?? ''} />
+      <input type="hidden" name="type" value={subject?.type ?? ''} />
       <ErrorMessage error={list.error} onRetry={list.reload} />
       <LinkedFilters />
     </>
@@ -114,11 +121,12 @@ function LinkedFilters(): VNode {
 }
 
 export function readCustomEvents(form: Record<string, string>, algorithm: Algorithm): AnalysisInput {
-  const { name = '', metric, value, distinct } = form;
-  const { filters, share } = readView(name);
+  const { metric, value, distinct } = form;
+  const subject = { name: form.name || undefined, type: form.type || undefined };
+  const { filters, share } = readView(subject);
   return {
     events: {
-      ...selectEvents(name, filters),
+      ...selectEvents(subject, filters),
       project_id: form.project_id || undefined,
       metric,
       value,

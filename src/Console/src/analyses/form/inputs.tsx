@@ -35,7 +35,7 @@ export const INPUTS: InputChoice[] = [
   },
   {
     id: 'custom',
-    label: t('Custom events'),
+    label: t('Any event'),
     provides: ['values', 'columns'],
     Fields: CustomEventFields,
     read: readCustomEvents,

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { type Conditions, filterText, readConditions } from '../../events/filters';
+import { subjectName } from '../../events/subjects';
 import { t } from '../../i18n/messages';
 import { Card, Properties } from '../../ui/Card';
 import { saveFile } from '../../ui/files';
@@ -74,16 +75,16 @@ export function ResultView({ algorithm, outcome, input }: ResultViewProps): VNod
 /** What was analyzed, as far as it is known. */
 function Subject({ analysis, people }: { analysis: Analysis; people: Map<string, string> }): VNode {
   const events = analysis.input?.events ?? {};
-  const { metric, user_id: user, project_id: project, name, value, filter } = events;
+  const { metric, user_id: user, project_id: project, value, filter } = events;
   const projects = useProjectNames();
   const times = analysis.metadata.dates ?? analysis.metadata.rows ?? [];
   const parts = [
     algorithmName(analysis.algorithm),
     metric && metricName(metric),
-    value,
+    ...[value].flat(),
     events.distinct,
     ...readConditions(events.share as Conditions).map(filterText),
-    name,
+    subjectName(events),
     ...readConditions(filter as Conditions).map(filterText),
     events.group_by && t('Grouped by {keys}', { keys: formatList([events.group_by].flat().map(String)) }),
     project && (projects.get(project) ?? project),

@@ -1,1 +1,0 @@
-import"./base-v16cSXXU.js";import{Mt as e}from"./shell-DTgmy1el.js";function t(t){return e(`span`,{lang:`en`,children:t})}export{t};

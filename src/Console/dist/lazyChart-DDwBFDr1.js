@@ -1,1 +1,0 @@
-export{t as Chart}from"./Chart-CgzHNf2H.js";
