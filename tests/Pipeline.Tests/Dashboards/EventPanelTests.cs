@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Pipeline.Helpers.Samples;
 using Pipeline.Oracle;
@@ -6,7 +7,7 @@ using Pipeline.Pipeline.Tests.Metrics;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>The Custom events dashboard shows the API's numbers, whatever the names are.</summary>
+/// <summary>The Events dashboard shows the API's numbers, whatever the names are.</summary>
 [Collection(nameof(LoadedQuarter))]
 [Slow]
 public sealed class EventPanelTests(LoadedQuarter quarter)
@@ -17,6 +18,7 @@ public sealed class EventPanelTests(LoadedQuarter quarter)
     const string Awkward = """o'Neil "a" \"b\" $bucket ${project} [[person]] $__timeFrom() $x(1) <b>雷达 50% \""",
         WithoutNumbers = "panel_opened",
         Wide = "wide",
+        ManySites = "site_loaded",
         Counts = "How often did the event occur?",
         Values = "How did the field change over time?",
         Groups = "How do the groups compare?";
@@ -37,6 +39,13 @@ public sealed class EventPanelTests(LoadedQuarter quarter)
         yield return Event(Wide, Enumerable.Range(0, 1001).ToDictionary(i => $"f{i:0000}", object? (i) => i));
         foreach (var side in new[] { null, "", "(none)" })
             yield return Event(WithoutNumbers, new() { ["side"] = side });
+        // These names look like a type.
+        yield return Event("task_status", new() { ["points"] = 1 });
+        yield return Event("type:task_status", new() { ["points"] = 2 });
+        // The slowest site has the fewest events.
+        for (var i = 0; i < 200; i++)
+            yield return Event(ManySites, new() { ["site"] = $"fast-{i % 100}", ["ms"] = i });
+        yield return Event(ManySites, new() { ["site"] = "slow", ["ms"] = 9000 });
         yield return Event(Name, new() { ["points"] = 7, ["sensor"] = TheirSensor }) with
         {
             Tenant = LoadedQuarter.OtherTenant,
@@ -123,6 +132,69 @@ public sealed class EventPanelTests(LoadedQuarter quarter)
             "3",
             Assert.Single((await OpenAsync(("name", "0x70616e656c5f6f70656e6564")))[Groups].Column("Events")).Text
         );
+
+    [Theory]
+    [InlineData("data.type")]
+    [InlineData("team")]
+    public async Task A_type_of_work_events_has_the_numbers_of_the_API(string key)
+    {
+        var response = await StatisticsApiTests.QueryAsync(
+            quarter.Ingest,
+            $"stats/events/series?from=2026-08-01&to=2026-08-31&bucket=day&tz={quarter.Viewer.Zone}"
+                + $"&type=annotation&value=data.duration&group_by={key}"
+        );
+        var page = await OpenAsync(
+            ("name", "annotation (type)"),
+            ("field", "data.duration"),
+            ("group", key),
+            ("statistic", "max")
+        );
+
+        Assert.Equal("type:annotation", page.Variable("name")!.Value);
+        Assert.Contains("data.duration", page.Variable("field")!.Options);
+        Assert.Contains(key, page.Variable("group")!.Options);
+        Assert.NotEmpty(Expected("max"));
+        Assert.Equal(Expected("max"), August(page[Values]));
+        Assert.Equal(Expected("count"), August(page[Counts]));
+
+        // The first and last points of the quarter are moved into the time range, so they aren't at noon.
+        static HashSet<(long, string, double)> August(Panel chart) =>
+            [.. Points(chart).Where(point => DateTimeOffset.FromUnixTimeMilliseconds(point.Time).Month == 8)];
+
+        HashSet<(long, string, double)> Expected(string column) =>
+            [
+                .. from row in response.GetProperty("rows").EnumerateArray()
+                where row.GetProperty(column).ValueKind != JsonValueKind.Null
+                select (
+                    row.GetProperty("start").GetDateTimeOffset().AddHours(12).ToUnixTimeMilliseconds(),
+                    row.GetProperty("group").GetProperty(key).GetString() ?? "(none)",
+                    row.GetProperty(column).GetDouble()
+                ),
+            ];
+    }
+
+    [Theory]
+    [InlineData("task_status", "1")]
+    [InlineData("type:task_status", "2")]
+    public async Task A_custom_event_with_the_name_of_a_type_stays_apart_from_it(string name, string sum)
+    {
+        var page = await OpenAsync(("name", $"0x{Convert.ToHexStringLower(Encoding.UTF8.GetBytes(name))}"));
+
+        Assert.Contains(name, page.Variable("name")!.Options);
+        Assert.Contains("task_status (type)", page.Variable("name")!.Options);
+        Assert.Equal(sum, Assert.Single(page[Groups].Column("Sum")).Text);
+    }
+
+    [Fact]
+    public async Task The_chart_of_a_field_chooses_its_groups_by_the_statistic()
+    {
+        var page = await OpenAsync(("name", ManySites), ("group", "data.site"), ("statistic", "p95"));
+
+        var drawn = Points(page[Values]).ToDictionary(point => point.Group, point => point.Value);
+        Assert.Equal(9000, drawn["slow"]);
+        Assert.DoesNotContain("fast-0", drawn.Keys);
+        Assert.DoesNotContain(Points(page[Counts]), point => point.Group == "slow");
+    }
 
     /// <summary>Grafana also finds a variable's option by its text, so this selects what the lists offer.</summary>
     Task<Page> OpenAsync(params (string, string)[] variables) => quarter.Viewer.OpenAsync("pipeline-events", variables);
