@@ -27,7 +27,7 @@ class PipelineWarning(UserWarning):
     """A result is incomplete, or may not be what you meant to request."""
 
     code: str
-    """A stable code, such as events_waiting or missing_fields."""
+    """A stable code, such as events_waiting, texts_hidden or missing_fields."""
     detail: str
 
     def __init__(self, code: str, detail: str) -> None:

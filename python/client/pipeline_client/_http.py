@@ -25,6 +25,8 @@ class Response:
     body: dict[str, Any]
     """Empty unless the body is a JSON object. Without a response, it describes the network error."""
     retry_after: float = 0
+    rows: list[Any] | None = None
+    """The body, if it is a JSON array."""
 
     @property
     def is_transient(self) -> bool:
@@ -73,7 +75,7 @@ class Transport:
             headers.update({"Content-Type": "application/json", "X-Sent-At": datetime.now(timezone.utc).isoformat()})
         try:
             with self._opener.open(urllib.request.Request(self._base + path, body, headers), timeout=timeout) as http:
-                return Response(http.status, _parse_object(http.read()), _parse_delay(http.headers["Retry-After"]))
+                return _to_response(http.status, http.read(), _parse_delay(http.headers["Retry-After"]))
         except (OSError, HTTPException) as error:
             detail = f"No response from {self._host}: {getattr(error, 'reason', error)}"
             return Response(None, {"code": "no_response", "detail": detail})
@@ -92,11 +94,14 @@ class _Handler(urllib.request.HTTPHandler, urllib.request.HTTPSHandler):
         return super().do_open(Connection, req, **arguments)
 
 
-def _parse_object(body: bytes) -> dict[str, Any]:
-    with suppress(ValueError):
-        if isinstance(value := json.loads(body), dict):
-            return value
-    return {}
+def _to_response(status: int, body: bytes, retry_after: float) -> Response:
+    try:
+        value = json.loads(body)
+    except ValueError:
+        value = None
+    return Response(
+        status, value if isinstance(value, dict) else {}, retry_after, value if isinstance(value, list) else None
+    )
 
 
 def _parse_delay(header: str | None) -> float:

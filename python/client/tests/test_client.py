@@ -1,6 +1,6 @@
 import pickle
 from datetime import datetime, timedelta, timezone
-from uuid import uuid4
+from uuid import NAMESPACE_URL, uuid4, uuid5
 
 import numpy
 import pandas
@@ -24,6 +24,78 @@ def loads():
             producer.send("custom", data, user_id=f"user-{i % 4}", project_id="p", timestamp=timestamp)
     assert Client().series(name, days=2, wait=120)[0]["count"] == 20
     return name
+
+
+@pytest.fixture(scope="module")
+def work():
+    """A project with three boxes of ada in the hour of START, and one of bo in the next hour."""
+    project = f"project_{uuid4().hex}"
+    boxes = [("ada", 0, "car", 100), ("ada", 1, "car", 300), ("ada", 2, "car", 200), ("bo", 70, "bus", 900)]
+    for i, (user, minute, label, duration) in enumerate(boxes):
+        with Producer(tool=f"tool_{user}") as producer:
+            data = {"type": "create", "annotationType": "box", "success": True, "label": label, "duration": duration}
+            data.update({"corner": [i, 2], f"note_{user}": "typed"})
+            timestamp = START + timedelta(minutes=minute)
+            event_id = uuid5(NAMESPACE_URL, f"{project}/{duration}")
+            producer.send("annotation", data, user_id=user, project_id=project, timestamp=timestamp, event_id=event_id)
+    assert Client().series(type="annotation", project_id=project, days=2, wait=120)[0]["count"] == 4
+    return project
+
+
+def test_series_of_a_type_chooses_its_groups_by_a_statistic(client, work):
+    query = dict(type="annotation", value="data.duration", group_by="data.label", groups=1, project_id=work)
+    for top_by, expected in [(None, [("car", 300), (None, 900)]), ("max", [("bus", 900), (None, 300)])]:
+        assert [(row["data.label"], row["max"]) for row in client.series(**query, top_by=top_by)] == expected
+
+
+@pytest.mark.parametrize("order, durations", [(None, [900, 300, 200]), ("asc", [100, 200, 300])])
+def test_rows_are_sorted_across_pages_and_have_their_ids_and_arrays(client, work, order, durations):
+    with pytest.warns(PipelineWarning, match="texts_hidden"):
+        rows = client.rows(type="annotation", project_id=work, sort="data.duration", order=order, limit=3, page_size=2)
+
+    assert [row["data.duration"] for row in rows] == durations
+    assert [row["event_id"] for row in rows] == [str(uuid5(NAMESPACE_URL, f"{work}/{ms}")) for ms in durations]
+    assert [row["data.corner"] for row in rows if row["data.duration"] == 300] == [[1, 2]]
+
+
+@pytest.mark.parametrize(
+    "method, query",
+    [(Client.series, {"group_by": ["data.note_ada", "data.note_bo"]}), (Client.rows, {"page_size": 1})],
+)
+def test_one_warning_names_the_hidden_fields_and_none_calls_them_missing(client, work, method, query):
+    with pytest.warns(PipelineWarning, match="ops/event-texts.*data.note_ada, data.note_bo") as caught:
+        assert "typed" not in str(method(client, type="annotation", project_id=work, **query))
+    assert [(warning.message.code, warning.filename) for warning in caught] == [("texts_hidden", __file__)]
+
+
+def test_a_query_needs_a_name_or_a_type(client):
+    with pytest.raises(PipelineError) as caught:
+        client.series(days=2)
+    assert (caught.value.code, caught.value.parameter) == ("invalid_parameter", "name")
+
+
+def test_metrics_returns_a_flat_row_for_each_user_project_and_bucket(client, work):
+    window = dict(project_id=work, from_=START, to=START + timedelta(hours=2))
+    frame = pandas.DataFrame(client.metrics(bucket="hour", **window)).sort_values("user_id")
+
+    assert frame[["user_id", "project_id", "start", "total_annotations"]].values.tolist() == [
+        ["ada", work, START, 3],
+        ["bo", work, START + timedelta(hours=1), 1],
+    ]
+    assert client.metrics(columns=["user_id", "total_annotations"], tool="tool_bo", **window) == [
+        {"user_id": "bo", "total_annotations": 1}
+    ]
+    assert client.metrics(user_id="nobody", **window) == []
+
+
+def test_metrics_retries_and_raises_for_a_wrong_column_or_a_response_without_rows(proxy, work):
+    proxy.faults = [respond(503)]
+    assert len(Client(proxy.url).metrics(project_id=work, days=2)) == 2
+    with pytest.raises(PipelineError, match="total_annotations"):
+        Client(proxy.url).metrics(columns="total_annotation")
+    proxy.default = respond(200)
+    with pytest.raises(PipelineError, match="unexpected_response"):
+        Client(proxy.url).metrics()
 
 
 def test_series_returns_flat_rows_with_a_column_for_each_group_key(client, loads):
