@@ -161,7 +161,7 @@ sealed class EventQueriesBenchmark(Servers servers, Report report)
             new()
             {
                 ["Pipeline__Postgres__BlockCacheMiB"] = $"{cacheMiB}",
-                ["DOTNET_GCHeapHardLimit"] = $"{384 << 20:x}",
+                ["DOTNET_GCTotalPhysicalMemory"] = $"{512 << 20:x}",
             }
         );
 

@@ -28,7 +28,7 @@ sealed record EventSet(
     const string Statistics =
             """
                 count(*) AS count, sum(ms) AS sum, min(ms) AS min, max(ms) AS max, avg(ms) AS mean,
-                quantile_cont(ms, [0.5, 0.95, 0.99]) AS percentiles
+                quantile_cont(ms, [0.5, 0.95, 0.99]::double[]) AS percentiles
                 """,
         Day = "date_trunc('day', occurred_at)",
         Frames = "FROM events WHERE name = 'frame_loaded'";

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Pipeline.Numerics;
 
 /// <summary>
@@ -23,11 +25,19 @@ static class Quickselect
                     values[i] = a[ranks[i] - offset];
                 return;
             }
-            var splitIndex = Partition(a);
+            var pivot = ChoosePivot(a);
+            var splitIndex = Partition(a, pivot);
+            // If the pivot is the smallest value, its copies are split off instead. They need no further work.
+            var isLeftEqual = splitIndex == 0;
+            if (isLeftEqual)
+                splitIndex = double.IsPositiveInfinity(pivot) ? a.Length : Partition(a, Math.BitIncrement(pivot));
             var leftRankCount = 0;
             while (leftRankCount < ranks.Length && ranks[leftRankCount] - offset < splitIndex)
                 leftRankCount++;
-            Select(a[..splitIndex], offset, ranks[..leftRankCount], values, remainingDepth);
+            if (isLeftEqual)
+                values[..leftRankCount].Fill(pivot);
+            else
+                Select(a[..splitIndex], offset, ranks[..leftRankCount], values, remainingDepth);
             a = a[splitIndex..];
             ranks = ranks[leftRankCount..];
             values = values[leftRankCount..];
@@ -36,27 +46,29 @@ static class Quickselect
     }
 
     /// <summary>
-    /// Partitions the span around a pivot and returns the start of the right part. Both scans stop at values equal to
-    /// the pivot, so duplicates are split evenly.
+    /// Moves the values below a limit to the start, and returns their number. The loop has no branch on a value, which
+    /// the processor would mispredict half of the time.
     /// </summary>
-    static int Partition(Span<double> a)
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    static int Partition(Span<double> a, double limit)
     {
-        var pivot = MedianOfThree(
+        var below = 0;
+        for (var i = 0; i < a.Length; i++)
+        {
+            var value = a[i];
+            a[i] = a[below];
+            a[below] = value;
+            below += value < limit ? 1 : 0;
+        }
+        return below;
+    }
+
+    static double ChoosePivot(Span<double> a) =>
+        MedianOfThree(
             MedianOfThree(a[0], a[a.Length / 8], a[a.Length / 4]),
             MedianOfThree(a[(a.Length / 2) - 1], a[a.Length / 2], a[(a.Length / 2) + 1]),
             MedianOfThree(a[^1], a[a.Length - (a.Length / 8)], a[a.Length - (a.Length / 4)])
         );
-        int i = -1,
-            j = a.Length;
-        while (true)
-        {
-            while (a[++i] < pivot) { }
-            while (a[--j] > pivot) { }
-            if (i >= j)
-                return i == 0 ? 1 : i;
-            (a[i], a[j]) = (a[j], a[i]);
-        }
-    }
 
     static double MedianOfThree(double a, double b, double c) => Math.Max(Math.Min(a, b), Math.Min(Math.Max(a, b), c));
 }

@@ -17,7 +17,7 @@ static class Sample
     public static int Brackets(ReadOnlySpan<double> x, ReadOnlySpan<int> ranks, Span<Bracket> brackets)
     {
         Span<double> sample = stackalloc double[MaxSampleSize];
-        sample = sample[..Math.Min(MaxSampleSize, x.Length / 8)];
+        sample = sample[..Math.Min(MaxSampleSize, x.Length / 32)];
         DrawSample(x, sample);
         sample.Sort();
         var count = 0;

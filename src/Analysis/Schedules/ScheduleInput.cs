@@ -122,7 +122,8 @@ sealed record ScheduleInput(
             let showsValue = filter.Value == "null"
                 || bool.TryParse(filter.Value, out _)
                 || filter.Number is not null && showsNumber(filter)
-            select showsValue ? $"{filter}" : filter.Key
+            group showsValue ? $"{filter}" : filter.Key by (filter.Key, filter.Operator) into same
+            select string.Join(same.Key.Operator == "=" ? " or " : " and ", same.Distinct())
         );
 
     /// <summary>

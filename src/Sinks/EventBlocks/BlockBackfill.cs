@@ -12,9 +12,16 @@ sealed class BlockBackfill(NpgsqlConnection session, int eventsPerStep = 5000)
     const string Claim =
         "SELECT log_id, end_offset FROM unbuilt_events ORDER BY logged_until DESC LIMIT 1 FOR UPDATE SKIP LOCKED";
 
+    /// <summary>The size of an unpacked value is known without reading it, and a packed one is small.</summary>
     const string Select = $"""
         SELECT {StoredEvents.MetadataColumns}, e.value, e.header FROM unpacked_events e
-        WHERE e.log_id = $1 AND e."offset" < $2 ORDER BY e."offset" DESC LIMIT $3
+        WHERE e.log_id = $1 AND e."offset" < $2 AND e."offset" >= (
+            SELECT min("offset") FROM (
+                SELECT "offset", sum(bytes) OVER (ORDER BY "offset" DESC) - bytes AS bytes_before FROM (
+                    SELECT "offset", coalesce(octet_length(value), 0) AS bytes FROM events
+                    WHERE log_id = $1 AND "offset" < $2 ORDER BY "offset" DESC LIMIT $3) AS newest) AS sized
+            WHERE bytes_before < $4)
+        ORDER BY e."offset" DESC
         """;
 
     readonly Tombstones _tombstones = new();
@@ -31,15 +38,13 @@ sealed class BlockBackfill(NpgsqlConnection session, int eventsPerStep = 5000)
         await _tombstones.RefreshAsync(session, cancellationToken);
         List<EventRow> rows = [];
         (long Offset, DateTime LoggedAt)? oldest = null;
-        await using (var command = session.Command(Select, logId, end, eventsPerStep))
+        await using (var command = session.Command(Select, logId, end, eventsPerStep, BytesPerStep))
         await using (var reader = await command.ExecuteReaderAsync(cancellationToken))
-            for (var bytes = 0; bytes < BytesPerStep && await reader.ReadAsync(cancellationToken); )
+            while (await reader.ReadAsync(cancellationToken))
             {
                 oldest = (reader.GetInt64(1), reader.GetDateTime(5));
-                if (StoredEvents.ReadWithData(reader) is not { } row)
-                    continue;
-                rows.Add(row);
-                bytes += row.Value.Count;
+                if (StoredEvents.ReadWithData(reader) is { } row)
+                    rows.Add(row);
             }
         await BlockTable.ReplaceAsync(
             session,

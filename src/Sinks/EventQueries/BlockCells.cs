@@ -41,18 +41,20 @@ sealed record BlockCells(List<CellPart> Parts, double[]? Buffer)
     {
         if (rows.IsEmpty)
             return new([], null);
-        var groups = new BlockGroups(block, query.GroupBy, rows.Span);
+        using var groups = new BlockGroups(block, query.GroupBy, rows.Span);
         var column = query.Value is null ? Column.Empty : block.GetColumn(query.Value);
-        var cells = new BlockCells([], column.Numbers is null ? null : ArrayPool<double>.Shared.Rent(rows.Length));
+        // Gather writes one place ahead.
+        var room = column.Numbers is null ? 0 : Math.Min(rows.Length, block.GetCached(query.Value!).NumberCount + 1);
+        var cells = new BlockCells([], room == 0 ? null : ArrayPool<double>.Shared.Rent(room));
         var matches = share.IsEmpty ? null : Mark(share.Apply(block, rows).Span, block.Block.Events);
         var distinct = query.Distinct is null ? null : new DistinctTexts(block.GetLabels(query.Distinct));
-        var used = 0;
+        var (used, onlyCounts) = (0, query is { Value: null, Distinct: null } && share.IsEmpty);
         for (var bucket = FindBucket(edges, block.Block.FirstAt); !rows.IsEmpty; bucket++)
         {
             var end = rows.Span.BinarySearch((ushort)block.CountBefore(edges[bucket + 1]));
             var inBucket = rows[..(end < 0 ? ~end : end)];
             rows = rows[inBucket.Length..];
-            foreach (var (key, members) in groups.Sort(inBucket))
+            foreach (var (key, members) in groups.Sort(inBucket, onlyCounts))
             {
                 var numbers = cells.Buffer is null
                     ? 0

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
@@ -26,16 +27,18 @@ readonly record struct GroupKey(string? First, string? Second, string? Third) : 
 }
 
 /// <summary>Sorts the rows of one block into groups by counting.</summary>
-sealed class BlockGroups
+sealed class BlockGroups : IDisposable
 {
     /// <summary>A table of this many pairs of codes stays off the large object heap.</summary>
     const int PairTableMax = 40_000;
 
     readonly Labels[] _keys;
     readonly ushort[] _codes,
-        _ends,
+        _counts,
         _sorted;
-    readonly List<ushort> _seen = [];
+
+    /// <summary>The first row of each code that the current call has met.</summary>
+    readonly List<ushort> _firstRows = [];
 
     /// <param name="rows">All rows that will be sorted.</param>
     public BlockGroups(BlockView block, IReadOnlyList<string> keys, ReadOnlySpan<ushort> rows)
@@ -44,48 +47,59 @@ sealed class BlockGroups
         var (codes, count) = _keys is [var first, ..] ? (first.Codes, first.Texts.Length) : ([], 0);
         foreach (var key in _keys.Skip(1))
             (codes, count) = Combine(codes, count, key, rows, block.Block.Events);
-        (_codes, _ends) = (codes, new ushort[count]);
-        _sorted = _keys is [] ? [] : GC.AllocateUninitializedArray<ushort>(rows.Length);
+        (_codes, _counts) = (codes, new ushort[count]);
+        _sorted = ArrayPool<ushort>.Shared.Rent(_keys is [] ? 0 : rows.Length);
     }
 
     /// <summary>
     /// Returns each group with its ascending rows, which are valid until the next call. Groups can have the same key.
     /// </summary>
-    public List<(GroupKey Key, ReadOnlyMemory<ushort> Rows)> Sort(ReadOnlyMemory<ushort> rows)
+    /// <param name="onlyCounts">Whether only the number of each group's rows is needed, which takes half the time.</param>
+    public List<(GroupKey Key, ReadOnlyMemory<ushort> Rows)> Sort(ReadOnlyMemory<ushort> rows, bool onlyCounts = false)
     {
         if (_keys is [] || rows.IsEmpty)
             return rows.IsEmpty ? [] : [(default, rows)];
-        SortByCode(rows.Span);
-        List<(GroupKey, ReadOnlyMemory<ushort>)> groups = new(_seen.Count);
-        var start = 0;
-        foreach (var code in _seen)
+        Count(rows.Span);
+        List<(GroupKey, ReadOnlyMemory<ushort>)> groups = new(_firstRows.Count);
+        ushort start = 0;
+        foreach (var row in _firstRows)
         {
-            var row = _sorted[start];
+            ref var count = ref _counts[_codes[row]];
             var key = new GroupKey(
                 _keys[0][row],
                 _keys.Length > 1 ? _keys[1][row] : null,
                 _keys.Length > 2 ? _keys[2][row] : null
             );
-            groups.Add((key, _sorted.AsMemory(start.._ends[code])));
-            (start, _ends[code]) = (_ends[code], 0);
+            groups.Add((key, _sorted.AsMemory(start, count)));
+            // From here on, the count is the next free place of its group.
+            (count, start) = (start, (ushort)(start + count));
         }
-        _seen.Clear();
+        if (!onlyCounts)
+            Place(rows.Span);
+        foreach (var row in _firstRows)
+            _counts[_codes[row]] = 0;
+        _firstRows.Clear();
         return groups;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    void SortByCode(ReadOnlySpan<ushort> rows)
+    void Count(ReadOnlySpan<ushort> rows)
     {
-        var (codes, ends, sorted) = (_codes, _ends, _sorted);
+        var (codes, counts) = (_codes, _counts);
         foreach (var row in rows)
-            if (ends[codes[row]]++ == 0)
-                _seen.Add(codes[row]);
-        ushort start = 0;
-        foreach (var code in _seen)
-            (ends[code], start) = (start, (ushort)(start + ends[code]));
-        foreach (var row in rows)
-            sorted[ends[codes[row]]++] = row;
+            if (counts[codes[row]]++ == 0)
+                _firstRows.Add(row);
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    void Place(ReadOnlySpan<ushort> rows)
+    {
+        var (codes, places, sorted) = (_codes, _counts, _sorted);
+        foreach (var row in rows)
+            sorted[places[codes[row]]++] = row;
+    }
+
+    public void Dispose() => ArrayPool<ushort>.Shared.Return(_sorted);
 
     /// <summary>Gives each pair of codes that occurs a new code, from 1.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]

@@ -28,7 +28,7 @@ static class BlockParts
                 CASE w.part WHEN '{Rare}' THEN b.rare WHEN '{Counts}' THEN (
                         SELECT json_agg(json_build_object('Key', key, 'Numbers', number_count, 'Texts', text_count,
                             'Booleans', boolean_count)) FROM {revision}.event_columns WHERE block_id = w.id)
-                    ELSE CASE WHEN c.key IS NULL AND w.part NOT LIKE '#%' THEN b.rare -> w.part END END, w.n
+                    ELSE CASE WHEN c.key IS NULL AND w.part NOT LIKE '#%' THEN pipeline.internal_event_rare(b.rare, w.part) END END, w.n
             FROM unnest($1::uuid[], $2::text[]) WITH ORDINALITY AS w (id, part, n)
                 CROSS JOIN LATERAL (SELECT * FROM {revision}.event_blocks WHERE id = w.id OFFSET 0) AS b
                 LEFT JOIN LATERAL (

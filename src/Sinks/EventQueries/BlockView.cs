@@ -23,7 +23,7 @@ sealed class BlockView(ListedBlock block, EventAccess access)
 
     public Column GetColumn(string key) => GetCached(key).Column;
 
-    CachedColumn GetCached(string key) =>
+    public CachedColumn GetCached(string key) =>
         GetPart(block, key) is { } part
             ? (CachedColumn)Parts[part]
             : new(new(null, [.. Enumerable.Repeat(Column.FirstText, block.Events)], [GetConstant(key)]));

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Pipeline.Sinks.EventBlocks;
 
@@ -25,11 +26,22 @@ sealed class CachedColumn(Column column)
 
     public Column Column => column;
 
+    public int NumberCount { get; } = column.Numbers is { } all ? CountNumbers(all) : 0;
+
     /// <summary>Includes the labels that may be added.</summary>
     public long Bytes =>
         (column.Numbers is { } numbers ? (10L * numbers.Length) + (48 * Math.Min(numbers.Length, KeptNumbersMax)) : 0)
         + (2L * column.Codes?.Length ?? 0)
         + column.Texts.Sum(text => 40L + (2 * text.Length));
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    static int CountNumbers(double[] numbers)
+    {
+        var count = 0;
+        foreach (var number in numbers)
+            count += double.IsNaN(number) ? 0 : 1;
+        return count;
+    }
 
     /// <summary>The texts of the codes come first. Numbers have codes of their own after them.</summary>
     public Labels GetLabels()

@@ -32,8 +32,8 @@ sealed partial class EventFilter
 
     public bool IsEmpty => _tests.Count == 0;
 
-    /// <summary>Whether an array or an object passes every filter of its key.</summary>
-    public Predicate<string>? PassesArrays { get; init; }
+    /// <summary>Whether an array or an object passes every filter of its field.</summary>
+    public bool PassesArrays { get; init; }
 
     /// <returns>The rows that pass, in their order.</returns>
     public ReadOnlyMemory<ushort> Apply(BlockView block, ReadOnlyMemory<ushort> rows)
@@ -44,7 +44,7 @@ sealed partial class EventFilter
             if (rows.IsEmpty)
                 break;
             kept ??= GC.AllocateUninitializedArray<ushort>(rows.Length);
-            rows = kept.AsMemory(0, test.Keep(block, rows.Span, kept, PassesArrays?.Invoke(test.Key) == true));
+            rows = kept.AsMemory(0, test.Keep(block, rows.Span, kept, PassesArrays));
         }
         return rows;
     }
@@ -71,14 +71,22 @@ sealed partial class EventFilter
         public override int Keep(BlockView block, ReadOnlySpan<ushort> rows, ushort[] kept, bool passesArrays)
         {
             var (column, (min, max), count) = (block.GetColumn(Key), _range, 0);
-            var (numbers, codes) = (column.Numbers, passesArrays ? column.Codes : null);
-            foreach (var row in rows)
+            if (passesArrays)
             {
-                var number = numbers is null ? double.NaN : numbers[row];
-                kept[count] = row;
-                count +=
-                    (number >= min & number <= max) | (codes is not null && codes[row] == Column.ArrayOrObject) ? 1 : 0;
+                foreach (var row in rows)
+                    if (
+                        column[row] is var value
+                        && (value.Kind == JsonTokenType.Null || value.Number >= min && value.Number <= max)
+                    )
+                        kept[count++] = row;
             }
+            else if (column.Numbers is { } numbers)
+                foreach (var row in rows)
+                {
+                    // This has no branch on a value, which the processor would often mispredict.
+                    kept[count] = row;
+                    count += (numbers[row] >= min ? 1 : 0) & (numbers[row] <= max ? 1 : 0);
+                }
             return count;
         }
     }

@@ -16,11 +16,12 @@ sealed record ListedName(string Name, long Count, List<FieldCount> Fields, bool 
 static class FieldScan
 {
     /// <summary>
-    /// Senders choose the fields, so each name gets an equal share of this many. Once it has found more, it counts only
-    /// the frequent keys of its other blocks.
+    /// Senders choose the fields, so each name gets an equal share of this many. Once it has found more, it counts its
+    /// rare keys in only a few more blocks.
     /// </summary>
     const int CountedFieldsMax = 200_000,
-        CountedPerNameMax = 20_000;
+        CountedPerNameMax = 20_000,
+        BytesPerField = 100;
 
     /// <param name="getName">Assigns blocks to the list's entries.</param>
     /// <returns>The most frequent names first.</returns>
@@ -53,7 +54,7 @@ static class FieldScan
                 .Where(block => fieldsMax > 0 && tallies.ContainsKey(getName(block)))
                 .Reverse(),
             block =>
-                tallies[getName(block)].Counts.Count > countedMax
+                tallies[getName(block)].ExtraBytes > BytesPerField * countedMax
                     ? [BlockParts.Counts, .. scan.Filter.Keys]
                     : [BlockParts.Counts, BlockParts.Rare, .. scan.Filter.Keys],
             view => view,
@@ -63,10 +64,11 @@ static class FieldScan
         {
             var (tally, rows) = (tallies[getName(view.Block)], scan.Select(view));
             await CountFrequentAsync(scan, view, rows, tally, cancellationToken);
-            if (tally.Counts.Count <= countedMax)
+            tally.IsPartial |= tally.Counts.Count > countedMax;
+            if (tally.ExtraBytes <= BytesPerField * countedMax)
                 CountRare(view, rows.Span, tally);
-            else
-                tally.IsPartial = true;
+            // The wave would keep all columns of its blocks.
+            view.Parts.Clear();
         }
         return (
             [.. names.Take(namesMax).Select(name => tallies[name.Key].ToList(name.Key, name.Value, fieldsMax))],
@@ -110,7 +112,9 @@ static class FieldScan
     {
         var marks = rows.Length == view.Block.Events ? null : BlockCells.Mark(rows, view.Block.Events);
         Span<int> counts = stackalloc int[(int)JsonTokenType.Null + 1];
-        var reader = new Utf8JsonReader((byte[])view.Parts[BlockParts.Rare]);
+        var json = (byte[])view.Parts[BlockParts.Rare];
+        tally.ExtraBytes += tally.IsPartial ? json.Length : 0;
+        var reader = new Utf8JsonReader(json);
         reader.Read();
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
@@ -125,7 +129,11 @@ static class FieldScan
     {
         public Dictionary<(string Key, string Kind), long> Counts { get; } = [];
 
+        /// <summary>Whether the name has too many fields. New ones are then ignored.</summary>
         public bool IsPartial { get; set; }
+
+        /// <summary>The JSON that has been read since then.</summary>
+        public long ExtraBytes { get; set; }
 
         public void Add(BlockView view, string key, JsonTokenType token, int count)
         {
@@ -138,7 +146,7 @@ static class FieldScan
                 JsonTokenType.True or JsonTokenType.False => "boolean",
                 _ => null,
             };
-            if (kind is not null)
+            if (kind is not null && (!IsPartial || Counts.ContainsKey((key, kind))))
                 CollectionsMarshal.GetValueRefOrAddDefault(Counts, (key, kind), out _) += count;
         }
 

@@ -29,7 +29,7 @@ sealed record EventPage(List<QueriedEvent> Rows, EventPosition? Next, SortedSet<
 sealed class RowReader : IDisposable
 {
     const int PageBytesMax = 4_000_000,
-        EventsPerStatement = 500;
+        EventsPerStatementMax = 1000;
 
     readonly BlockScan _scan;
     readonly Tombstones _tombstones = new();
@@ -57,8 +57,14 @@ sealed class RowReader : IDisposable
                         AND logged_at >= w.week AND logged_at < w.week + interval '168 hours' OFFSET 0) AS e
             """;
         var (rows, bytes, done) = (new List<QueriedEvent>(), 0L, 0);
-        foreach (var chunk in found.Take(limit).Chunk(EventsPerStatement))
+        // A statement's rows are all transferred, even if the page is full. So statements grow while events are small.
+        for (
+            var (size, largest) = (8, 1);
+            done < Math.Min(limit, found.Count);
+            size = Math.Min(8 * size, Math.Min(EventsPerStatementMax, 1 + (PageBytesMax / largest)))
+        )
         {
+            var chunk = found.Take(limit).Skip(done).Take(size).ToArray();
             await using var command = _scan.Session.Command(
                 select,
                 _scan.Query.Scope.Tenant,
@@ -73,6 +79,7 @@ sealed class RowReader : IDisposable
                 var index = (int)reader.GetInt64(13) - 1;
                 if (StoredEvents.ReadWithData(reader) is not { } row)
                     continue;
+                largest = Math.Max(largest, row.Value.Count);
                 rows.Add(ToRow(row, chunk[index].Block));
                 if ((bytes += rows[^1].Data.Length) >= PageBytesMax)
                     return ToPage(done + index + 1);

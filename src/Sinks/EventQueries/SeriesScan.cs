@@ -107,7 +107,10 @@ sealed class SeriesScan(BlockScan scan, EventQuery query, HashSet<GroupKey>? top
     void Add(BlockCells cells)
     {
         if (cells.Buffer is { } buffer)
+        {
             _buffers.Enqueue(buffer, cells.Parts[^1].Bucket);
+            _openBytes += 8 * buffer.Length;
+        }
         var (bucket, open) = (-1, default(Dictionary<CellKey, Cell>));
         foreach (var part in cells.Parts)
         {
@@ -153,8 +156,11 @@ sealed class SeriesScan(BlockScan scan, EventQuery query, HashSet<GroupKey>? top
 
     void Release(int before)
     {
-        while (_buffers.TryPeek(out _, out var lastBucket) && lastBucket < before)
+        while (_buffers.TryPeek(out var buffer, out var lastBucket) && lastBucket < before)
+        {
+            _openBytes -= 8 * buffer.Length;
             ArrayPool<double>.Shared.Return(_buffers.Dequeue());
+        }
     }
 
     public void Dispose() => Release(before: int.MaxValue);
@@ -173,8 +179,7 @@ sealed class SeriesScan(BlockScan scan, EventQuery query, HashSet<GroupKey>? top
 
         public long Numbers { get; private set; }
 
-        public long Bytes =>
-            (8 * Numbers) + (SegmentBytes * _segments?.Count ?? 0) + (DistinctBytes * (long?)_distinct?.Count ?? 0);
+        public long Bytes => (SegmentBytes * _segments?.Count ?? 0) + (DistinctBytes * (long?)_distinct?.Count ?? 0);
 
         public void Add(in CellPart part)
         {

@@ -146,7 +146,7 @@ static class TimeScans
     {
         var filter = new EventFilter(scan.Query.Filters.Where(other => other.Key != field), scan.Access, scan.Query)
         {
-            PassesArrays = EventQuery.IsField,
+            PassesArrays = true,
         };
         var times = await scan.MapAsync(
                 scan.Blocks,
@@ -184,8 +184,8 @@ static class TimeScans
                 block =>
                 {
                     var rows = scan.Select(block);
-                    var groups = new BlockGroups(block, scan.Query.GroupBy, rows.Span).Sort(rows);
-                    return groups.ConvertAll(group => map(block, group.Key, group.Rows));
+                    using var groups = new BlockGroups(block, scan.Query.GroupBy, rows.Span);
+                    return groups.Sort(rows).ConvertAll(group => map(block, group.Key, group.Rows));
                 },
                 cancellationToken
             )

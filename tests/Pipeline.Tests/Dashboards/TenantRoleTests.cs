@@ -187,7 +187,9 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
             "p_filters" => "'{}'",
             "p_conditions" or "p_share" => "'{data.points>0}'",
             "p_distinct" => "'user_id'",
-            "p_project" or "p_person" or "p_tool" => "''",
+            "p_project" or "p_person" or "p_tool" or "p_type" => "''",
+            "p_groups" or "p_fields" => "100",
+            "p_top_by" => "'count'",
             _ => throw new InvalidOperationException($"{argument}: add a test value for this argument here"),
         };
 

@@ -213,7 +213,7 @@ public sealed class CustomEventScheduleTests : IDisposable
             Frame("ada", "rear", 10),
             Frame("bob", BobsSensor, 20),
             Event("cy", new { action = "zoom", target = "map" }, "user_interaction", "other"),
-            .. Enumerable.Range(0, 101).Select(id => Event("ada", new { name = "tick", id })),
+            .. Enumerable.Range(0, 10_001).Select(id => Event("ada", new { name = "tick", id })),
             // This event is before every window. It has more fields than an analysis lists to check a request.
             Event(
                 "ada",
@@ -225,8 +225,15 @@ public sealed class CustomEventScheduleTests : IDisposable
                 daysAgo: 10
             ),
         ];
-        var (status, body) = await PostAsync(api, JsonSerializer.Serialize(new { events }), "api/v1/events/batch");
-        Assert.True((int)status is 200 or 202, $"{body}");
+        foreach (var batch in events.Chunk(1000))
+        {
+            var (status, body) = await PostAsync(
+                api,
+                JsonSerializer.Serialize(new { events = batch }),
+                "api/v1/events/batch"
+            );
+            Assert.True((int)status is 200 or 202, $"{body}");
+        }
 
         object Frame(string user, string sensor, int points) =>
             Event(

@@ -95,7 +95,9 @@ public sealed class BlockPropertyTests : IAsyncLifetime
     {
         _now = _now.AddHours(14);
         var events = Enumerable.Range(0, count).Select(_ => NextEvent()).ToList();
-        var upload = await _store.UploadAsync([.. events.Select(e => SourceEvent.Of($"{e.Number}", e.Json))], _now);
+        var areCustom = events.ToLookup(e => e.Type == "custom", e => SourceEvent.Of($"{e.Number}", e.Json));
+        _store.Send(areCustom[true], _now);
+        var upload = await _store.UploadAsync([.. areCustom[false]], _now);
         _uploads.Add(upload);
         _events.AddRange(events.Select(e => e with { Upload = upload }));
         var crash = Pick(WriteFailpoint.BeforeCommit, WriteFailpoint.AfterCommit);
@@ -162,7 +164,8 @@ public sealed class BlockPropertyTests : IAsyncLifetime
     async Task UndoAsync()
     {
         var upload = Pick([.. _uploads]);
-        Assert.True((await _store.UndoAsync(upload)).IsDone);
+        var undo = await _store.UndoAsync(upload);
+        Assert.True(undo.IsDone, $"{undo}");
         _events.RemoveAll(e => e.Upload == upload && e.Type != "custom");
     }
 
@@ -410,7 +413,9 @@ public sealed class BlockPropertyTests : IAsyncLifetime
             listed.Select(e => e.Number).Order()
         );
         Assert.Equal(
-            listed.Select(e => $"{e.Json["event_id"]} {ModelRules.Join(shown.Select(key => _rules.Text(e, key)))}"),
+            listed.Select(e =>
+                $"{(Guid)e.Json["event_id"]!} {ModelRules.Join(shown.Select(key => _rules.Text(e, key)))}"
+            ),
             rows.Select(row =>
                 $"{row.GetProperty("event_id")} {ModelRules.Join(shown.Select(key => row.GetProperty("data").TryGetProperty(key[5..], out var found) ? $"{found}" : null))}"
             )

@@ -24,6 +24,8 @@ sealed record FieldFindings(bool HasEvents, Dictionary<Subject, string> Faults)
 /// </summary>
 sealed class FieldCheck(EventQueryReader reader)
 {
+    const int RowsMax = 200_000;
+
     public async Task<FieldFindings> CheckAsync(
         Schedule schedule,
         DateTime due,
@@ -83,8 +85,25 @@ sealed class FieldCheck(EventQueryReader reader)
                 Value = field,
                 GroupBy = schedule.Input.EachKeys,
                 Groups = EventQuery.GroupsMax,
+                RowsMax = RowsMax,
             };
             var rows = await reader.ReadSeriesAsync(bySubject, cancellationToken);
+            if (rows.Count > RowsMax)
+            {
+                // The newest buckets matter most, so the earlier ones become one.
+                var scope = all.Scope with
+                {
+                    Edges = [edges[0], .. edges.Skip(1).TakeLast(RowsMax / EventQuery.GroupsMax)],
+                };
+                rows = await reader.ReadSeriesAsync(
+                    bySubject with
+                    {
+                        Scope = scope,
+                        RowsMax = int.MaxValue,
+                    },
+                    cancellationToken
+                );
+            }
             foreach (
                 var group in rows.Where(row => !row.IsOther)
                     .GroupBy(row => EventQuerySubjects.CreateRun(schedule, due, all, row.Keys!).Subject)

@@ -108,17 +108,21 @@ sealed class SchedulePreview(
         var keys = schedule.Input.GroupKey is { } key ? [key] : named.GroupBy;
         try
         {
-            await inputs.ReadAsync(
-                schedule.Tenant,
-                named with
-                {
-                    From = from,
-                    To = to,
-                    GroupBy = keys,
-                },
-                requireKnown: true,
-                cancellationToken
-            );
+            // Jobs filter by the key of each. Here it is a group, which can't be combined with several fields.
+            foreach (var field in named.Fields.DefaultIfEmpty())
+                await inputs.ReadAsync(
+                    schedule.Tenant,
+                    named with
+                    {
+                        From = from,
+                        To = to,
+                        GroupBy = keys,
+                        Value = field,
+                        Values = null,
+                    },
+                    requireKnown: true,
+                    cancellationToken
+                );
             return null;
         }
         catch (AnalysisException e)

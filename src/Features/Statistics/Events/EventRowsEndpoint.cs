@@ -81,6 +81,9 @@ sealed class EventRowsEndpoint(bool servesOperators)
 {
     const int HiddenFieldsMax = 100;
 
+    /// <summary>An array is nested more deeply in a page than in its event.</summary>
+    static readonly JsonSerializerOptions PageJson = new(ApiJson.Options) { MaxDepth = EventLimits.DepthMax + 4 };
+
     public void Map(IEndpointRouteBuilder api) =>
         api.MapLazyGet("stats/events/rows", GetAsync)
             .WithName("GetEventRows")
@@ -179,7 +182,7 @@ sealed class EventRowsEndpoint(bool servesOperators)
             IsComplete: reasons.Count == 0,
             reasons
         );
-        return TypedResults.Json(page, ApiJson.Options);
+        return TypedResults.Json(page, PageJson);
 
         void AddHidden(IEnumerable<string> keys)
         {

@@ -1,6 +1,11 @@
 -- Turns blocks into rows, for Grafana. src/Sinks/EventBlocks has the formats. Users' text enters a statement only through
 -- format's %L.
 
+-- A rare key's values by row, or null. Searching for a key that needs no escapes is much faster than parsing the JSON.
+CREATE FUNCTION internal_event_rare(p_rare json, p_key text) RETURNS json LANGUAGE sql IMMUTABLE AS $$
+    SELECT CASE WHEN p_key !~ '^[A-Za-z0-9_.-]*$' OR strpos(p_rare::text COLLATE "C", '"' || p_key || '":{') > 0 THEN p_rare -> p_key END
+$$;
+
 -- A key's values in the rows p_first to p_last of a block, counted from 1. A code is an index of texts, which is JSON
 -- because finding an element of a text array takes linear time. p_constant is the value of all rows, if it isn't stored.
 -- p_labels replaces user ids. With the key team, it has all texts.
@@ -10,6 +15,7 @@ LANGUAGE plpgsql STABLE AS $$
 DECLARE
     stored text := CASE p_key WHEN 'team' THEN 'user_id' ELSE p_key END;
     strings text[];
+    rare json;
 BEGIN
     IF p_constant IS NOT NULL THEN
         codes := array_fill(4::smallint, ARRAY[p_last - p_first + 1]);
@@ -18,13 +24,17 @@ BEGIN
         SELECT c.numbers[p_first:p_last], c.codes[p_first:p_last], c.texts INTO numbers, codes, strings
         FROM {revision}.event_columns c WHERE c.block_id = p_block AND c.key = stored;
         IF NOT FOUND THEN
+            SELECT pipeline.internal_event_rare(b.rare, stored) INTO rare FROM {revision}.event_blocks b WHERE b.id = p_block;
+            codes := array_fill(0::smallint, ARRAY[p_last - p_first + 1]);
+        END IF;
+        IF rare IS NOT NULL THEN
             SELECT array_agg(CASE WHEN kind = 'number' THEN text::float8 ELSE 'NaN' END ORDER BY n),
                 array_agg(CASE WHEN kind IS NULL THEN 0 WHEN kind = 'null' THEN 1 WHEN kind <> 'boolean' THEN n - p_first + 4
                     WHEN text = 'true' THEN 3 ELSE 2 END ORDER BY n), array_agg(text ORDER BY n)
             INTO numbers, codes, strings
             FROM generate_series(p_first, p_last) AS n LEFT JOIN (
                 SELECT v.key::int + 1 AS n, json_typeof(v.value) AS kind, v.value #>> '{}' AS text
-                FROM {revision}.event_blocks b, json_each(b.rare -> stored) AS v WHERE b.id = p_block) AS rare USING (n);
+                FROM json_each(rare) AS v) AS found USING (n);
         END IF;
     END IF;
     IF p_is_hidden THEN
@@ -83,4 +93,4 @@ RETURNS text LANGUAGE sql STABLE AS $$
     FROM (SELECT DISTINCT unnest(array_remove(p_keys, NULL))) AS k (key), pipeline.internal_event_key(k.key, 'name') AS alias
 $$;
 
-REVOKE ALL ON FUNCTION internal_event_column, internal_event_key, internal_event_minute, internal_event_source FROM PUBLIC;
+REVOKE ALL ON FUNCTION internal_event_rare, internal_event_column, internal_event_key, internal_event_minute, internal_event_source FROM PUBLIC;

@@ -45,8 +45,9 @@ RETURNS TABLE (bucket int, keys text[], is_other boolean, count bigint, missing 
 LANGUAGE plpgsql STABLE SET jit = off SET work_mem = '32MB' SET max_parallel_workers_per_gather = 3 SET extra_float_digits = 1 AS $$
 #variable_conflict use_column
 DECLARE
-    -- A range is read in one scan. Each decompresses the blocks that it overlaps, so there are at most 32.
-    per_range int := (cardinality(p_edges) + 30) / 32;
+    -- A range is read in one scan. Each decompresses the blocks that it overlaps, so few events get few ranges.
+    per_range int := (SELECT ceil((cardinality(p_edges) - 1) / least(32, 4 * ceil(coalesce(sum(events), 1) / 200000.0)))
+        FROM pipeline.internal_event_blocks(p_tenant, p_edges[1], p_edges[cardinality(p_edges)], p_types, p_name));
     ranges timestamptz[] := ARRAY(SELECT t FROM unnest(p_edges) WITH ORDINALITY AS u (t, n)
         WHERE (n - 1) % greatest(per_range, 1) = 0 OR n = cardinality(p_edges) ORDER BY n);
     whole timestamptz[] := ARRAY[p_edges[1], p_edges[cardinality(p_edges)]];

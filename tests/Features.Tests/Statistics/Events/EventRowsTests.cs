@@ -126,6 +126,25 @@ public sealed class EventRowsTests
         Assert.Equal(Enumerable.Range(0, 13), lines.Select(line => (int)JsonNode.Parse(line)!["data"]!["i"]!).Order());
     }
 
+    [Fact]
+    public async Task The_most_deeply_nested_array_is_listed_and_exported()
+    {
+        var team = await Team.CreateAsync();
+        var array = new string('[', 62) + new string(']', 62);
+        var sent =
+            $$"""{"event_type":"custom","timestamp":"2025-11-03T09:00:00Z","user_id":"a","project_id":"p","data":{"name":"n","v":{{array}} } }""";
+        using var http = new HttpClient
+        {
+            DefaultRequestHeaders = { { "X-API-Key", TeamHosts.Keys["admin"].Text }, { "X-Tenant", team.Tenant } },
+        };
+        using var body = new StringContent($$"""{"events":[{{sent}}]}""", null, "application/json");
+        (await http.PostAsync(new Uri(team.Url, "/api/v1/events/batch"), body)).EnsureSuccessStatusCode();
+        await team.Stores.WaitUntilStoredAsync();
+
+        foreach (var format in (string[])["json", "ndjson", "csv"])
+            Assert.Contains(array, await http.GetStringAsync(new Uri(team.Url, $"/api/v1/{Rows}&format={format}")));
+    }
+
     [Theory]
     [InlineData("cursor=x", "cursor")]
     [InlineData("limit=10001", "limit")]
