@@ -26,7 +26,8 @@ sealed class EventQueriesBenchmark(Servers servers, Report report)
     {
         var (benchmark, count) = (new EventQueriesBenchmark(servers, report), quick ? 400_000 : 4_000_000);
         var file = Environment.GetEnvironmentVariable("PIPELINE_EVENTS");
-        var wide = file is null ? EventSet.Wide.Generate(count) : File.ReadLines(file);
+        // The lines of a file can be enumerated only once, so each pass opens it again.
+        var wide = file is null ? EventSet.Wide.Generate(count) : new[] { file }.SelectMany(File.ReadLines);
         // Runs of ten keep both types of event.
         await benchmark.MeasureAsync(
             EventSet.Wide,

@@ -39,15 +39,27 @@ sealed record Block(BlockKey Key, List<EventPlace> Places, Dictionary<string, Li
     public Guid Id { get; init; } = Guid.NewGuid();
 
     /// <summary>The number of events, or more if they are large. A block is full at <see cref="EventsMax"/>.</summary>
-    public int Weight =>
-        GetWeight(Places.Count, Columns.Sum(column => GetSize(column.Key) + column.Value.Sum(GetSize)));
+    public int Weight
+    {
+        get
+        {
+            var size = 0;
+            foreach (var (key, values) in Columns)
+            {
+                size += GetSize(key);
+                foreach (ref readonly var value in CollectionsMarshal.AsSpan(values))
+                    size += GetSize(value);
+            }
+            return GetWeight(Places.Count, size);
+        }
+    }
 
     public static int GetWeight(int events, int size) => Math.Max(events, size / 200);
 
     /// <summary>About the bytes that a key needs. It limits the memory of a block.</summary>
     public static int GetSize(string key) => 64 + key.Length;
 
-    public static int GetSize(FieldValue value) => 8 + (value.Text?.Length ?? 0);
+    public static int GetSize(in FieldValue value) => 8 + (value.Text?.Length ?? 0);
 
     /// <summary>Combines blocks with the same key into a new one.</summary>
     /// <param name="keeps">Selects the events, by their block's row.</param>

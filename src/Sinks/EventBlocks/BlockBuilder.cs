@@ -9,6 +9,8 @@ namespace Pipeline.Sinks.EventBlocks;
 /// <summary>Turns events into blocks.</summary>
 sealed partial class BlockBuilder(NpgsqlConnection session, Tombstones tombstones)
 {
+    const int PresizedColumnsMax = 20;
+
     static readonly string[] Attributes = ["user_id", "project_id", "tool", "version", "task_id", "session_id"];
 
     readonly FieldReader _reader = new(tombstones);
@@ -48,7 +50,7 @@ sealed partial class BlockBuilder(NpgsqlConnection session, Tombstones tombstone
         Dictionary<string, List<FieldValue>> columns = [],
             fields = [];
         var attributes = new List<FieldValue>?[Attributes.Length];
-        var (count, size) = (0, 0);
+        var (count, size, expected) = (0, 0, Math.Min(rows.Length, Block.EventsMax));
         for (; count < rows.Length && Block.GetWeight(count, size) < Block.EventsMax; count++)
         {
             var row = rows[count];
@@ -78,7 +80,9 @@ sealed partial class BlockBuilder(NpgsqlConnection session, Tombstones tombstone
         List<FieldValue> GetColumn(string key)
         {
             size += Block.GetSize(key);
-            return CollectionsMarshal.GetValueRefOrAddDefault(columns, key, out _) ??= [];
+            // Most events have the keys of the first one.
+            var capacity = count == 0 && columns.Count < PresizedColumnsMax ? expected : 1;
+            return CollectionsMarshal.GetValueRefOrAddDefault(columns, key, out _) ??= new(capacity);
         }
 
         void Add(List<FieldValue> column, FieldValue value)

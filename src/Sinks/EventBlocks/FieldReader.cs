@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.Postgres.Events;
@@ -15,6 +14,9 @@ sealed class FieldReader(Tombstones tombstones)
         NestedNameCharactersMax = 32_000;
 
     readonly Queue<(string Path, int Start, int Depth)> _objects = [];
+    readonly string?[] _names = new string?[127],
+        _texts = new string?[127];
+    bool _isWorkEvent;
 
     /// <summary>The last event's fields that aren't null.</summary>
     public Dictionary<string, FieldValue> Fields { get; private set; } = [];
@@ -23,7 +25,8 @@ sealed class FieldReader(Tombstones tombstones)
     /// <returns>False if the event's nested fields exceed a limit, and some were left out.</returns>
     public bool Read(EventRow row)
     {
-        var isComplete = Read(row.Data!.Json, skipped: EventData.GetNameField(row.Type)?.Name());
+        _isWorkEvent = row.Data!.Name == "";
+        var isComplete = Read(row.Data.Json, skipped: EventData.GetNameField(row.Type)?.Name());
         if (row.Type.HasDuration())
         {
             if (FieldValue.Of(row.DurationMs, position: 0) is { } duration)
@@ -31,11 +34,6 @@ sealed class FieldReader(Tombstones tombstones)
             else
                 Fields.Remove(DataField.Duration.Name());
         }
-        // Numbers of work events are readable, but another person's id mustn't be.
-        if (row.Data.Name == "")
-            foreach (var (name, value) in Fields)
-                if (value.Kind == JsonTokenType.Number && PersonFields.HoldsId(name))
-                    CollectionsMarshal.GetValueRefOrNullRef(Fields, name) = FieldValue.Of(value.Label!, value.Position);
         if (row.IsRedacted)
             Fields.Remove(DataField.Assignee.Name());
         if (tombstones.MayCover(row))
@@ -94,7 +92,7 @@ sealed class FieldReader(Tombstones tombstones)
     }
 
     /// <returns>Whether a field is an object or null. Most events have neither, and need no second pass.</returns>
-    static bool ReadObject(
+    bool ReadObject(
         ReadOnlySpan<byte> data,
         int start,
         string prefix,
@@ -107,17 +105,34 @@ sealed class FieldReader(Tombstones tombstones)
         reader.Read();
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            var name = prefix + reader.GetString();
+            var name = prefix + GetString(ref reader, _names);
             reader.Read();
             var (kind, position) = (reader.TokenType, start + (int)reader.TokenStartIndex);
             hasObjectOrNull |= kind is JsonTokenType.StartObject or JsonTokenType.Null;
             if (name != skipped && IdRules.IsValid(name))
-                fields[name] =
-                    kind == JsonTokenType.String
-                        ? FieldValue.Of(FieldValue.Shorten(reader.GetString()!), position)
-                        : FieldValue.Read(ref reader, position);
+                fields[name] = ReadValue(ref reader, name, position);
             reader.Skip();
         }
         return hasObjectOrNull;
+    }
+
+    FieldValue ReadValue(ref Utf8JsonReader reader, string name, int position)
+    {
+        if (reader.TokenType == JsonTokenType.String)
+            return FieldValue.Of(FieldValue.Shorten(GetString(ref reader, _texts)), position);
+        var value = FieldValue.Read(ref reader, position);
+        // Numbers of work events are readable, but another person's id mustn't be.
+        return _isWorkEvent && value.Kind == JsonTokenType.Number && PersonFields.HoldsId(name)
+            ? FieldValue.Of(value.Label!, position)
+            : value;
+    }
+
+    /// <summary>Most names and texts repeat. Sharing their strings spares the garbage collector, which would copy each.</summary>
+    static string GetString(ref Utf8JsonReader reader, string?[] recent)
+    {
+        if (reader.ValueIsEscaped || reader.ValueSpan is not [var first, .., var last] bytes)
+            return reader.GetString()!;
+        ref var known = ref recent[((31 * ((31 * bytes.Length) + first)) + last) % recent.Length];
+        return known is not null && Ascii.Equals(bytes, known) ? known : known = reader.GetString()!;
     }
 }
