@@ -22,10 +22,12 @@ sealed partial class HostProcess : IAsyncDisposable
         settings["Pipeline__Kafka__BootstrapServers"] = servers.Kafka;
         if (host == "Processors")
             settings.TryAdd("Pipeline__Analysis__GrpcAddress", "127.0.0.1:0");
-        // An earlier release has another target framework.
-        var folder = Directory.GetDirectories(Path.Combine(servers.Repository, "src", host, "bin", "Release")).Max()!;
-        return new HostProcess("dotnet", [Path.Combine(folder, $"Pipeline.{host}.dll")], settings);
+        return new HostProcess("dotnet", [$"{FindBuild(servers.Repository, host)}/Pipeline.{host}.dll"], settings);
     }
+
+    /// <summary>The folder of a project's build. An earlier release has another target framework.</summary>
+    public static string FindBuild(string clone, string project) =>
+        Directory.GetDirectories($"{clone}/src/{project}/bin/Release").Max()!;
 
     /// <param name="overrides">Changes to a configuration of Redpanda Connect, each as <c>path=value</c>.</param>
     public static HostProcess? Peer(

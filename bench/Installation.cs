@@ -15,7 +15,7 @@ sealed class Installation(Servers servers, BenchDatabase database, string bucket
     public string ProcessorsUrl { get; } = $"http://127.0.0.1:{IngestBenchmark.FreePort()}";
 
     /// <summary>Returns a clone's build output, which has the same code as the .NET tool.</summary>
-    public static string BuiltProgram(string clone) => $"{clone}/src/Cli/bin/Release/net11.0/pipeline";
+    public static string BuiltProgram(string clone) => $"{HostProcess.FindBuild(clone, "Cli")}/pipeline";
 
     /// <param name="name">Names the RabbitMQ queues too. They stay empty, so all runs share them.</param>
     public static async Task<Installation> CreateAsync(Servers servers, string name) =>

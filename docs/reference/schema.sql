@@ -1357,7 +1357,8 @@ CREATE TABLE rev_1.event_blocks (
     has_cut_fields boolean NOT NULL,
     tenant text COLLATE "C" NOT NULL,
     name text COLLATE "C" NOT NULL,
-    times bigint[] NOT NULL,
+    minutes integer[] NOT NULL,
+    times bytea NOT NULL,
     places bytea NOT NULL,
     rare json NOT NULL,
     PRIMARY KEY (id)
