@@ -16,12 +16,18 @@ static class RecordedResponses
 
         bool IsStable(string path) => !changing.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal));
 
-        // After a restore, the task follower and label quality have to catch up.
+        // After a restore, the task follower and label quality have to catch up, and after an upgrade, the blocks.
         Task<JsonNode> FinalAsync(string path) =>
             Until.DoneAsync(
                 path,
                 () => request(path),
-                r => r is not JsonObject || (r["tasks_complete_to"] is null && (bool?)r["is_current"] != false)
+                r =>
+                    r is not JsonObject
+                    || (
+                        r["tasks_complete_to"] is null
+                        && (bool?)r["is_current"] != false
+                        && !$"{r["incomplete_reasons"]}".Contains("events_unbuilt")
+                    )
             );
     }
 

@@ -195,6 +195,7 @@ public sealed class FormatTests
 
         Assert.Equal(before, await pipeline.Database.ValueAsync<string>(counts));
         // The list has every upload, even one that added nothing.
+        await pipeline.Database.WaitForBlocksAsync();
         await AssertRecordedAsync(ingest, format, except: "/api/v1/imports");
         await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
@@ -262,6 +263,7 @@ public sealed class FormatTests
         if (format != "format-1")
             await pipeline.WaitForTaskStatesAsync();
         await WaitForRunningConsumerAsync(ingest);
+        await pipeline.Database.WaitForBlocksAsync();
         await AssertRecordedAsync(ingest, format);
         await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
@@ -337,9 +339,14 @@ public sealed class FormatTests
         bool isRestored = false
     )
     {
-        using var recorded = JsonDocument.Parse(
-            await File.ReadAllBytesAsync(Repository.Fixture($"{format}/answers.json"))
-        );
+        var answers = await File.ReadAllTextAsync(Repository.Fixture($"{format}/answers.json"));
+        // Release 0.4.0 stored a nested field, but didn't list it.
+        if (format == "format-5")
+            answers = answers.Replace(
+                """{"name":"sensor","kind":"number","count":40}]""",
+                """{"name":"sensor","kind":"number","count":40},{"name":"browser.name","kind":"text","count":160}]"""
+            );
+        using var recorded = JsonDocument.Parse(answers);
         var differences = new List<string>();
         foreach (
             var recording in recorded.RootElement.GetProperty("answers").EnumerateObject().Where(a => a.Name != except)

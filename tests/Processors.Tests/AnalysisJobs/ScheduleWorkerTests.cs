@@ -78,6 +78,7 @@ public sealed class ScheduleWorkerTests
             .AddSingleton<IScheduledJobProducer>(requests)
             .AddSingleton<WorkPoller>();
         services.AddKeyedSingleton(Dependencies.Postgres, Breaker.NeverOpen(Dependencies.Postgres));
+        services.AddSingleton(Support.StoredBlocks.CreateReader(store.Pool));
         services.AddPersonMerges();
         services.AddSchedules(withInflux: false, runsAnalyses: false);
         services.AddSingleton(new EventBacklog(null!, requests, store.Pool, NullLogger<EventBacklog>.Instance));

@@ -36,6 +36,17 @@ static class StoredBlocks
         while (steps-- > 0 && await backfill.RunStepAsync(default)) { }
     }
 
+    /// <summary>Waits until running processors have built the blocks of an earlier release's events.</summary>
+    public static async Task WaitForBlocksAsync(this TestDatabase database) =>
+        await Until.DoneAsync(
+            "all blocks are built",
+            () =>
+                database.ValueAsync<bool>(
+                    "SELECT unbuilt_before IS NULL FROM pipeline.internal_event_gaps('-infinity')"
+                ),
+            isBuilt => isBuilt
+        );
+
     /// <summary>For events that a test has inserted or changed in SQL.</summary>
     public static async Task RebuildBlocksAsync(this TestDatabase database)
     {

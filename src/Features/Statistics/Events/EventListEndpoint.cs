@@ -20,17 +20,24 @@ sealed record SeenEvent(
     bool HasMoreFields,
     bool HasHiddenTexts,
     IReadOnlyList<string> HiddenFields
-);
+)
+{
+    /// <summary>Always false, because the fields of all stored events can be queried.</summary>
+    public bool NeedsReplay { get; }
+}
 
 /// <param name="Events">The 1,000 most frequent names. Names and fields that aren't listed can still be queried.</param>
 /// <param name="Types">The work events, with their type as the name. Custom events and interactions aren't in it.</param>
+/// <param name="IncompleteReasons">Why the counts in events may be too low.</param>
+/// <param name="TypesIncompleteReasons">The same for the counts in types.</param>
 sealed record EventList(
     ReportWindow Window,
     IReadOnlyList<SeenEvent> Events,
     IReadOnlyList<SeenEvent> Types,
     bool HasMore,
     bool IsComplete,
-    IReadOnlyList<IncompleteReason> IncompleteReasons
+    IReadOnlyList<IncompleteReason> IncompleteReasons,
+    IReadOnlyList<IncompleteReason> TypesIncompleteReasons
 );
 
 static class EventListEndpoint
@@ -54,11 +61,11 @@ static class EventListEndpoint
     {
         if (parameters.Read(out var query) is { } problem)
             return problem;
-        if (parameters.Type is null)
-            query = query with { Types = EventQuery.AllTypes };
-        var (reasons, _) = await completeness.RunAsync(parameters.Http, query);
-        var (names, hasMore) = await ReadAsync(query.Types.Intersect(EventQuery.NamedTypes), block => block.Name);
-        var (types, _) = await ReadAsync(query.Types.Except(EventQuery.NamedTypes), block => block.EventType.Name());
+        var all = parameters.Type is null ? EventQuery.AllTypes : query.Types;
+        var (names, hasMore, reasons) = await ReadAsync([.. all.Intersect(EventQuery.NamedTypes)], block => block.Name);
+        var (types, _, typeReasons) = await ReadAsync([.. all.Except(EventQuery.NamedTypes)], block =>
+            block.EventType.Name()
+        );
         return TypedResults.Json(
             new EventList(
                 ReportWindow.Of(query.Scope),
@@ -66,13 +73,30 @@ static class EventListEndpoint
                 types.ConvertAll(Describe),
                 hasMore,
                 IsComplete: reasons.Count == 0,
-                reasons
+                reasons,
+                typeReasons
             ),
             ApiJson.Options
         );
 
-        Task<(List<ListedName>, bool)> ReadAsync(IEnumerable<EventType> types, Func<ListedBlock, string> getName) =>
-            reader.ReadFieldsAsync(query with { Types = [.. types] }, getName, NamesMax, FieldsMax, cancellationToken);
+        async Task<(List<ListedName>, bool, List<IncompleteReason>)> ReadAsync(
+            EventType[] types,
+            Func<ListedBlock, string> getName
+        )
+        {
+            if (types is [])
+                return ([], false, []);
+            var selected = query with { Types = types };
+            var (reasons, _) = await completeness.RunAsync(parameters.Http, selected);
+            var (names, hasMore) = await reader.ReadFieldsAsync(
+                selected,
+                getName,
+                NamesMax,
+                FieldsMax,
+                cancellationToken
+            );
+            return (names, hasMore, reasons);
+        }
     }
 
     static SeenEvent Describe(ListedName events)

@@ -69,7 +69,7 @@ public sealed class EventQueryRequestTests
     {
         var input = Count with
         {
-            Conditions = ["data.v=null", "data.v=replaced"],
+            Conditions = ["data.v!=null", "data.v=null", "data.v=replaced"],
             Filter = new Dictionary<string, string> { ["data.v"] = value },
         };
         using var stream = new MemoryStream();
@@ -83,7 +83,7 @@ public sealed class EventQueryRequestTests
 
         Assert.Null(AnalysisRequestReader.Read(Encoding.UTF8.GetBytes(job), out var request));
         Assert.Equal(
-            ["data.v=null", $"data.v={written}"],
+            ["data.v!=null", $"data.v={written}"],
             EventQueryRequest.CreateQuery("t", (EventsInput)request!.Input!).Filters.Select(filter => $"{filter}")
         );
     }

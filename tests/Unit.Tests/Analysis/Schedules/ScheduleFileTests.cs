@@ -138,7 +138,7 @@ public sealed class ScheduleFileTests
     [InlineData("20 4 * * *", "20 4 * *", "line 4", "five")]
     [InlineData("window: 90d", "window: 90", "line 8", "days or hours")]
     [InlineData("window: 90d", "windows: 90d", "line 8", "windows")]
-    [InlineData("each: user", "each: team", "line 9", "project or user")]
+    [InlineData("each: user", "each: squad", "line 9", "project or user")]
     [InlineData("    each: user\n    least_days: 10\n", "", "line 5", "required")]
     [InlineData("each: user", "each: user\n    user_id: u", "line 10", "can't be combined")]
     [InlineData("least_days: 10", "least_users: 10", "line 10", "each: project")]
