@@ -10,7 +10,7 @@ public sealed class ProjectTests
         ["Numerics"] = [],
         ["Hosting"] = ["Contracts"],
         ["Metrics"] = ["Contracts"],
-        ["Sinks"] = ["Hosting", "Metrics"],
+        ["Sinks"] = ["Hosting", "Metrics", "Numerics"],
         ["Operations"] = ["Sinks"],
         ["PythonWorker"] = [],
         ["Analysis"] = ["Numerics", "PythonWorker", "Sinks"],

@@ -64,9 +64,11 @@ sealed class Backup(
                     ?? throw new BackupException(
                         "No revision is live, because a restore into this database has not finished."
                     );
+                // A backup before an upgrade has tables that the migrations of its restore drop.
+                string[] dropped = ["revision.named_events", "revision.named_events_gap"];
                 // A rollback backs up the tables of a later release. Only that release can restore and check them.
                 if (
-                    await catalog.CheckDeclaredAsync(connection, cancellationToken) is { } error
+                    await catalog.CheckDeclaredAsync(connection, cancellationToken, dropped) is { } error
                     && !await Migrations.IsDatabaseNewerAsync(connection, cancellationToken)
                 )
                     throw new BackupException(error);

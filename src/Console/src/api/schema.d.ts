@@ -1054,6 +1054,7 @@ export interface components {
             has_more: boolean;
             is_complete: boolean;
             incomplete_reasons: components["schemas"]["IncompleteReason"][];
+            types_incomplete_reasons: components["schemas"]["IncompleteReason"][];
         };
         EventRows: {
             name: null | string;
@@ -2164,6 +2165,7 @@ export interface components {
             has_more_fields: boolean;
             has_hidden_texts: boolean;
             hidden_fields: string[];
+            needs_replay: boolean;
         };
         SeenField: {
             name: string;

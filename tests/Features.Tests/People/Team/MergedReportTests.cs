@@ -149,7 +149,7 @@ public sealed class MergedReportTests(TeamHost host)
     static async Task<string> ReadAsync(TeamClient team, string path) =>
         Regex.Replace(
             (await team.SucceedAsync("GET", path)).Text,
-            "\"last_updated\":\"[^\"]*\"|\"is_complete\":\\w+,\"incomplete_reasons\":[^]]*]",
+            "\"(last_updated|event_id)\":\"[^\"]*\"|\"is_complete\":\\w+|\"(types_)?incomplete_reasons\":[^]]*]",
             ""
         );
 

@@ -34,11 +34,16 @@ sealed class DataCatalog(IEnumerable<TableDeclaration> tables, IReadOnlyList<IDa
         select (TableDeclaration)property.GetValue(null)!;
 
     /// <summary>Finds undeclared tables, whose personal data could survive an erasure or be restored.</summary>
+    /// <param name="ignored">The full names of tables that need no declaration.</param>
     /// <returns>A message that names the undeclared tables, or null if there are none.</returns>
-    public async Task<string?> CheckDeclaredAsync(NpgsqlConnection session, CancellationToken cancellationToken)
+    public async Task<string?> CheckDeclaredAsync(
+        NpgsqlConnection session,
+        CancellationToken cancellationToken,
+        params string[] ignored
+    )
     {
         var undeclared = await session
-            .Command(SelectUndeclared, [Tables.Select(t => t.FullName).ToArray()])
+            .Command(SelectUndeclared, [Tables.Select(t => t.FullName).Concat(ignored).ToArray()])
             .ToListAsync<string>(cancellationToken);
         return undeclared is []
             ? null
