@@ -15,7 +15,7 @@ from typing import Any, NoReturn
 import numpy as np
 
 from pipeline_algorithms import Input, InvalidInput, InvalidParameters, TooFewValues
-from pipeline_runtime import output, results, schema, system, tracing
+from pipeline_runtime import output, results, schema, system, tracing, transforms
 from pipeline_runtime.frames import Connection, Frame, Header, Type, encode
 from pipeline_runtime.modules import Changed, Modules, fault
 
@@ -52,6 +52,7 @@ class Server:
         self._modules = modules
         self._process = os.getpid()
         self._calls = 0
+        self._transform_path = ""
         self._resident_bytes = resident
         self._resident = resident()
 
@@ -82,7 +83,10 @@ class Server:
     def _tried(self, frame: Frame, call: int, started: float) -> bytes:
         try:
             system.set_alarm(max(0.001, frame.header["soft_ms"] / 1000))
-            header, payload = self._discover(frame.header) if frame.type == Type.DISCOVER else self._call(frame)
+            if frame.type == Type.TRANSFORM:
+                header, payload = self._transform(frame.header), b""
+            else:
+                header, payload = self._discover(frame.header) if frame.type == Type.DISCOVER else self._call(frame)
             system.set_alarm(0)
             header.update(self._measured(call, started))
             if system.has_children():
@@ -93,7 +97,10 @@ class Server:
             if isinstance(error, MemoryError):
                 # What filled the memory is held by the frames that the error came through.
                 traceback.clear_frames(error.__traceback__)
-            return encode(Type.FAILURE, {**_described(error), **self._measured(call, started)})
+            failure = _described(error)
+            if frame.type == Type.TRANSFORM:
+                failure["line"] = transforms.line_of(error, self._transform_path)
+            return encode(Type.FAILURE, {**failure, **self._measured(call, started)})
 
     def _call(self, frame: Frame) -> tuple[Header, bytes]:
         header = frame.header
@@ -117,6 +124,20 @@ class Server:
             raise TypeError(f"{algorithm.name} returned {type(result).__name__} instead of dict")
         return results.packed(result, self._memory[mmap.PAGESIZE + self._array_bytes :])
 
+    def _transform(self, header: Header) -> Header:
+        transform = self._modules.load(header["file"], header["digest"]).transform
+        if transform is None:
+            raise Changed(f"{header['file']} does not define transform")
+        self._transform_path = transform.path
+        output.start()
+        request = self._memory[mmap.PAGESIZE : mmap.PAGESIZE + header["bytes"]]
+        lines = transforms.run(transform, request, self._memory[8:16].cast("q"), self._array_bytes // 16)
+        if len(lines) > self._array_bytes:
+            raise results.TooLarge(f"The result has more than {self._array_bytes} bytes.")
+        start = mmap.PAGESIZE + self._array_bytes
+        self._memory[start : start + len(lines)] = lines
+        return {"bytes": len(lines)}
+
     def _input(self, header: Header, payload: memoryview) -> Input:
         place = self._memory[mmap.PAGESIZE : mmap.PAGESIZE + self._array_bytes] if header.get("shared") else payload
         columns: dict[str, Any] = {}
@@ -134,7 +155,10 @@ class Server:
 
     def _discover(self, header: Header) -> tuple[Header, bytes]:
         loaded = self._modules.load(header["file"])
-        return {"digest": loaded.digest, "algorithms": [one.described() for one in loaded.algorithms.values()]}, b""
+        found: Header = {"digest": loaded.digest, "algorithms": [one.described() for one in loaded.algorithms.values()]}
+        if loaded.transform is not None:
+            found["transform_takes_meta"] = loaded.transform.takes_meta
+        return found, b""
 
     def _measured(self, call: int, started: float) -> Header:
         elapsed = time.perf_counter() - started

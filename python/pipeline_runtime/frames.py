@@ -32,6 +32,7 @@ class Type(IntEnum):
     RESULT = 7
     FAILURE = 8
     DISCOVER = 9
+    TRANSFORM = 10
 
 
 class ProtocolError(Exception):

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from types import ModuleType
 
 from pipeline_algorithms import Algorithm, algorithms_of
+from pipeline_runtime.transforms import Transform, transform_of
 
 # If the user has a folder of algorithms, the host names the built-in files with this prefix.
 _BUILT_IN_PREFIX = "built-in/"
@@ -24,6 +25,7 @@ class Changed(Exception):
 class Loaded:
     digest: str
     algorithms: dict[str, Algorithm]
+    transform: Transform | None
 
 
 class Modules:
@@ -52,7 +54,7 @@ class Modules:
         module.__file__ = path
         sys.modules[module.__name__] = module
         exec(compile(source, path, "exec"), module.__dict__)
-        loaded = Loaded(found, {one.name: one for one in algorithms_of(module)})
+        loaded = Loaded(found, {one.name: one for one in algorithms_of(module)}, transform_of(module))
         self._loaded[file] = loaded
         return loaded
 

@@ -8,6 +8,7 @@ using Pipeline.Analysis.Http;
 using Pipeline.Analysis.Python;
 using Pipeline.Analysis.Schedules;
 using Pipeline.Analysis.Schedules.Previews;
+using Pipeline.Analysis.Transforms;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Settings;
 using Pipeline.Sinks.EventQueries;
@@ -39,6 +40,7 @@ static class AnalysisHost
         services.AddSingleton<PythonOptions>(p => p.GetRequiredService<AnalysisSettings>());
         services.AddSingleton<PythonEngine>().AddHostedService(p => p.GetRequiredService<PythonEngine>());
         services.AddSingleton<AlgorithmRegistry>().AddSingleton<AlgorithmRunner>();
+        services.AddSingleton<TransformRunner>();
         services.AddSingleton<ResultCache>().AddSingleton<SharedCache>().AddSingleton<TieredResultCache>();
         services.TryAddSingleton<CachedResults>();
         services

@@ -21,6 +21,14 @@ sealed record IngestHeader(
 {
     const int FieldCount = 8;
 
+    /// <summary>Without a batch id, this position marks an event of a mapped topic. Ingest always sets a batch id.</summary>
+    const int MappedPosition = 9999;
+
+    /// <summary>Whether a transform made the event. Its id alone then identifies it, because the file can change.</summary>
+    public bool IsMapped => BatchId is null && Position == MappedPosition;
+
+    public static IngestHeader ForMapped(long receivedAtMs, string tenant) => new(receivedAtMs, tenant, null, MappedPosition, null, null, null);
+
     /// <summary>128 code points of up to two UTF-16 code units each.</summary>
     const int MaxTextLength = Events.EventLimits.KeyCharactersMax * 2;
 

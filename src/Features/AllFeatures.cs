@@ -1,3 +1,4 @@
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Analysis;
 using Pipeline.Features.Alerts;
 using Pipeline.Features.Connectors;
@@ -31,6 +32,7 @@ static class AllFeatures
                 .. PayFeature.Steps,
                 .. ImportsFeature.Steps,
                 .. LabelsFeature.Steps,
+                new RepairErasure(),
                 new LedgerRefill(),
                 new MissedErasures(),
                 new ReviewBuckets(),

@@ -127,7 +127,7 @@ static class IngestHost
     static void AddPrivacy(this IServiceCollection services)
     {
         services.AddArea<PrivacyOptions>(PrivacyOptions.Section);
-        services.AddSingleton<Pseudonyms>().AddSingleton<EventPrivacy>();
+        services.AddSingleton<Pseudonyms>().AddSingleton<PrivacyRules>().AddSingleton<EventPrivacy>();
         services.AddSingleton<INameFilter>(p => p.GetRequiredService<EventPrivacy>());
     }
 }

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Mvc;
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Schedules.Previews;
+using Pipeline.Analysis.Transforms;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 
@@ -39,6 +40,7 @@ static class AnalysisEndpoints
                         ? AnalyzeFloat64Async(http, engine, float64Reader)
                         : AnalyzeAsync(http, engine, bodyReader)
             );
+        app.MapGroup("").Needs(Scope.Operations).MapLazyPost(RemoteTransforms.Path, RemoteTransforms.ServeAsync);
         routes.MapLazyPost("analysis/batch", AnalyzeBatchAsync);
         routes.MapLazyGet("analysis/algorithms", (IAnalysisEngine engine) =>
             TypedResults.Json(new { algorithms = engine.Algorithms }, JsonOptions)

@@ -5,6 +5,9 @@ namespace Pipeline.Analysis.Python;
 /// <summary>A Python algorithm, the file that defines it, and the digest of that file's contents.</summary>
 sealed record AlgorithmEntry(AlgorithmDescription Algorithm, string File, string Digest);
 
+/// <summary>One version of a file that defines the function <c>transform</c>.</summary>
+sealed record TransformFile(string File, string Digest, bool TakesMeta);
+
 /// <summary>An error in loading an algorithm file.</summary>
 sealed record AlgorithmFault(string File, string Reason);
 
@@ -24,7 +27,7 @@ sealed class AlgorithmCatalogue(AlgorithmFiles folders)
         StringComparer.Ordinal
     );
     readonly Lock _sync = new();
-    ImmutableSortedDictionary<string, FileAlgorithms> _files = ImmutableSortedDictionary.Create<string, FileAlgorithms>(
+    volatile ImmutableSortedDictionary<string, FileAlgorithms> _files = ImmutableSortedDictionary.Create<string, FileAlgorithms>(
         StringComparer.Ordinal
     );
     volatile ImmutableDictionary<string, AlgorithmEntry> _entries = ImmutableDictionary<string, AlgorithmEntry>.Empty;
@@ -38,8 +41,11 @@ sealed class AlgorithmCatalogue(AlgorithmFiles folders)
     sealed record FileAlgorithms(
         IReadOnlyList<AlgorithmEntry> Entries,
         string? Fault,
-        IReadOnlyList<string> FailedNames
+        IReadOnlyList<string> FailedNames,
+        TransformFile? Transform = null
     );
+
+    public TransformFile? FindTransform(string file) => _files.GetValueOrDefault(file)?.Transform;
 
     public IReadOnlyDictionary<string, AlgorithmEntry> Entries => _entries;
 
@@ -93,7 +99,7 @@ sealed class AlgorithmCatalogue(AlgorithmFiles folders)
 
     public bool FileExists(string file) => folders.Exists(file);
 
-    public void RecordLoaded(string file, string digest, IReadOnlyList<AlgorithmDescription> algorithms)
+    public void RecordLoaded(string file, string digest, IReadOnlyList<AlgorithmDescription> algorithms, TransformFile? transform = null)
     {
         _timeoutCounts.TryRemove(file, out _);
         Update(files =>
@@ -101,8 +107,9 @@ sealed class AlgorithmCatalogue(AlgorithmFiles folders)
                 file,
                 new(
                     [.. algorithms.Select(a => new AlgorithmEntry(a, file, digest))],
-                    algorithms.Count == 0 ? "the file defines no algorithm" : null,
-                    []
+                    algorithms.Count == 0 && transform is null ? "the file defines no algorithm, and no function transform(record)" : null,
+                    [],
+                    transform
                 )
             )
         );

@@ -16,6 +16,7 @@ enum FrameType : ushort
     Result = 7,
     Failure = 8,
     Discover = 9,
+    Transform = 10,
 }
 
 /// <summary>
@@ -143,6 +144,14 @@ sealed record Reply
     public string? Digest { get; init; }
 
     public AlgorithmDescription[]? Algorithms { get; init; }
+
+    /// <summary>Null if the file has no transform.</summary>
+    public bool? TransformTakesMeta { get; init; }
+
+    /// <summary>The length of a transform's results in the shared memory.</summary>
+    public int Bytes { get; init; }
+
+    public int? Line { get; init; }
 }
 
 /// <param name="At">The byte offset in the payload, or in the result region of the shared memory.</param>

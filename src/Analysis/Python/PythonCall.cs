@@ -89,6 +89,9 @@ sealed record PythonError(PythonErrorCode Code, string Message)
     /// <summary>The last 4 KiB of a crashed worker's uncaptured output, which can come from earlier calls.</summary>
     public string? Output { get; init; }
 
+    /// <summary>The line of a transform's file at which it was interrupted.</summary>
+    public int? Line { get; init; }
+
     /// <summary>The signal that terminated the worker.</summary>
     public int? Signal { get; init; }
 

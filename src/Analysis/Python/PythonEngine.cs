@@ -285,7 +285,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
     }
 
     /// <summary>Imports a file in a worker and records its algorithms. A failure doesn't affect other files.</summary>
-    async Task DiscoverAsync(string file, CancellationToken cancellationToken)
+    public async Task DiscoverAsync(string file, CancellationToken cancellationToken)
     {
         if (!_catalogue.FileExists(file))
         {
@@ -309,8 +309,9 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         }
         if (error is null && reply is { Digest: { } digest, Algorithms: { } algorithms })
         {
-            _catalogue.RecordLoaded(file, digest, algorithms);
-            log.AlgorithmsLoaded(file, string.Join(", ", algorithms.Select(a => a.Name)));
+            var transform = reply.TransformTakesMeta is { } takesMeta ? new TransformFile(file, digest, takesMeta) : null;
+            _catalogue.RecordLoaded(file, digest, algorithms, transform);
+            log.AlgorithmsLoaded(file, string.Join(", ", algorithms.Select(a => a.Name).Concat(transform is null ? [] : ["transform"])));
         }
         else if (error?.Code is not (PythonErrorCode.Cancelled or PythonErrorCode.Busy or PythonErrorCode.Unavailable))
         {

@@ -35,6 +35,9 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
     /// <summary>The <see cref="WorkerPool.Generation"/> in which the worker was started.</summary>
     public int Generation { get; set; }
 
+    /// <summary>The versions of transforms that this worker has imported.</summary>
+    public HashSet<TransformFile> ImportedTransforms { get; } = [];
+
     /// <summary>The reason why the worker must be replaced, or null if it can be reused.</summary>
     public string? RetireReason { get; set; }
 
@@ -94,6 +97,41 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
             }
             return bytes;
         });
+
+    /// <param name="parts">The records, each followed by its metadata if the function takes that.</param>
+    /// <returns>The results, or null if the call failed. And how many records the worker has started.</returns>
+    public async Task<(PythonOutcome Outcome, byte[]? Lines, long Started)> TransformAsync(
+        TransformFile transform,
+        List<ReadOnlyMemory<byte>> parts,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
+    {
+        byte[]? lines = null;
+        var outcome = await ExchangeAsync(
+            timeout,
+            cancellationToken,
+            id =>
+            {
+                var bytes = parts.Sum(part => part.Length + 1);
+                var destination = memory.GetRequestSpan(bytes);
+                foreach (var part in parts)
+                {
+                    part.Span.CopyTo(destination);
+                    destination[part.Length] = 0;
+                    destination = destination[(part.Length + 1)..];
+                }
+                memory.StartedRecords = 0;
+                var json = BeginFrame(FrameType.Transform, id, transform.File, timeout);
+                json.WriteString("digest", transform.Digest);
+                json.WriteNumber("bytes", bytes);
+                _writer.EndHeader();
+                return bytes;
+            },
+            reply => lines = reply.Code is null ? memory.ReadResultBytes(reply.Bytes) : null
+        );
+        return (outcome, outcome.Error is null ? lines : null, memory.StartedRecords);
+    }
 
     public Task<PythonOutcome> DiscoverAsync(
         string file,
@@ -289,6 +327,7 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
         {
             Path = reply.Path,
             Trace = reply.Trace,
+            Line = reply.Line,
         };
 
     /// <summary>Builds the error for a closed socket. Waits for the exit status, which arrives separately.</summary>

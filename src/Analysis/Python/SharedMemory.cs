@@ -30,6 +30,14 @@ sealed unsafe class SharedMemory(IMapping mapping, int arrayBytes) : IDisposable
     /// <summary>The id that the worker writes when it starts a call.</summary>
     public long LastStartedCall => Volatile.Read(ref *(long*)mapping.Start);
 
+    /// <summary>How many records of its batch a transform has started. The host resets it before the call.</summary>
+    public ref long StartedRecords => ref ((long*)mapping.Start)[1];
+
+    public byte[] ReadResultBytes(int count) =>
+        count >= 0 && count <= arrayBytes
+            ? new ReadOnlySpan<byte>((byte*)mapping.Start + _pageSize + arrayBytes, count).ToArray()
+            : throw new FrameException($"a result of {count} bytes lies outside the shared memory");
+
     public Span<byte> GetRequestSpan(int bytes) =>
         bytes <= arrayBytes
             ? new((byte*)mapping.Start + _pageSize, bytes)

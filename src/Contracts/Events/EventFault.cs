@@ -33,6 +33,7 @@ enum FaultReason : byte
     SwitchedOff,
     UnsupportedFormat,
     InvalidLabel,
+    TransformFailed,
 }
 
 /// <summary>
@@ -77,6 +78,7 @@ readonly record struct EventFault(FaultReason Reason, string? Field = null)
             FaultReason.SwitchedOff => "switched_off",
             FaultReason.UnsupportedFormat => "unsupported_format",
             FaultReason.InvalidLabel => "invalid_label",
+            FaultReason.TransformFailed => "transform_failed",
             _ => "none",
         };
 
@@ -123,6 +125,7 @@ readonly record struct EventFault(FaultReason Reason, string? Field = null)
                 "The record is in a format that Pipeline can't read. Send one JSON object.",
             FaultReason.AnalysisRefused => "The analysis cannot be run as requested.",
             FaultReason.InvalidLabel => "The label is malformed or exceeds a limit.",
+            FaultReason.TransformFailed => "The transform of a mapped topic raised an exception, hung or crashed.",
             _ => "",
         };
 }

@@ -40,6 +40,18 @@ public static class EventIdentity
         return Derive(2, topicId, partition, offsetBytes);
     }
 
+    /// <summary>Derives an id from a mapped record's position, and the event's index in the transform's list.</summary>
+    internal static Guid FromMappedRecord(string topicId, int partition, long offset, int index)
+    {
+        Span<byte> position = stackalloc byte[sizeof(long) + sizeof(int)];
+        BinaryPrimitives.WriteInt64BigEndian(position, offset);
+        BinaryPrimitives.WriteInt32BigEndian(position[sizeof(long)..], index);
+        return Derive(5, topicId, partition, position);
+    }
+
+    /// <summary>Derives an id from the text that a mapped topic's transform has returned as <c>event_id</c>.</summary>
+    internal static Guid FromMappedText(string topic, ReadOnlySpan<byte> text) => Derive(6, topic, 0, text);
+
     /// <summary>Derives an id from a CloudEvent's <c>source</c> and <c>id</c> attributes.</summary>
     public static Guid FromCloudEvent(string source, string id) => Derive(4, source, 0, Encoding.UTF8.GetBytes(id));
 

@@ -1,3 +1,4 @@
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Features.Pay.Rates;
 using Pipeline.Features.Pay.Statements;
 using Pipeline.Features.People.Team;
@@ -8,7 +9,12 @@ namespace Pipeline.Features.Pay;
 /// <summary>Rates, monthly statements and closed months. See docs/team/pay.md.</summary>
 static class PayFeature
 {
-    public static IDataStep[] Steps => [new PayErasure(), new PayRestore()];
+    public static IDataStep[] Steps => [new PayErasure(), new PayRestore(), new ClosedMonths()];
+
+    sealed class ClosedMonths : IClosedMonths
+    {
+        public string Table => "control.pay_months";
+    }
 
     public static void AddPay(this IServiceCollection services)
     {

@@ -9,17 +9,12 @@ namespace Pipeline.Ingest.Privacy;
 /// Applies the privacy rules before events leave this process. Each event is redacted only once, so the rules aren't
 /// applied again to pending batches or redriven dead letters.
 /// </summary>
-sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestMetrics metrics) : INameFilter
+sealed class EventPrivacy(PrivacyRules rules, IngestMetrics metrics) : INameFilter
 {
     /// <summary>Events are items of an array in the batch object.</summary>
     const int EventDepth = 2;
 
-    readonly RedactionRules _rules = new(
-        new FieldRedactor(options.RemoveFields),
-        new PatternRedactor(options.RemovePatterns)
-    );
-
-    public bool IsEnabled => pseudonyms.IsEnabled || _rules.HasRules;
+    public bool IsEnabled => rules.IsEnabled;
 
     /// <summary>
     /// Sets the redacted key and value of each event. This includes events that the client must retry, because the
@@ -31,10 +26,7 @@ sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestM
     {
         if (!IsEnabled)
             return;
-        var redactor = new JsonRedactor(pseudonyms, tenant, PersonFields.InEvents, _rules)
-        {
-            KeepsPseudonyms = keepsPseudonyms,
-        };
+        var redactor = rules.CreateRedactor(tenant, keepsPseudonyms);
         Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
         for (var i = 0; i < batch.Count; i++)
         {
@@ -59,7 +51,7 @@ sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestM
     {
         if (!IsEnabled)
             return batch;
-        var redactor = new JsonRedactor(pseudonyms, tenant, PersonFields.InEvents, _rules);
+        var redactor = rules.CreateRedactor(tenant);
         var output = new ArrayBufferWriter<byte>(batch.Length);
         var text = batch.Span;
         var end = 0;
@@ -81,7 +73,7 @@ sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestM
     public List<NamedId> Filter(IEnumerable<NamedId> names)
     {
         List<NamedId> all = [.. names];
-        if (pseudonyms.IsEnabled)
+        if (rules.Pseudonyms.IsEnabled)
             // Keep entries with a null name, because they only delete the stored name.
             metrics.RecordRedactions(
                 new RedactionCounts { Names = all.RemoveAll(n => n is { Kind: NamedKind.User, Name: not null }) }

@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Privacy;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Operations.Instances;
 using Pipeline.Sinks.Postgres.Schema;
@@ -8,6 +9,7 @@ sealed class IngestHeartbeat(
     InstanceStore store,
     Registration registration,
     TopicBacklog backlog,
+    PrivacyRules privacy,
     SchemaReady schema,
     TimeProvider clock,
     ILogger<IngestHeartbeat> log
@@ -17,5 +19,6 @@ sealed class IngestHeartbeat(
         new(Heartbeat.OwnName, IngestHost.Version, StartedAt, [Heartbeat.IngestRole])
         {
             AcceptedPerS = backlog.AcceptedPerSecond,
+            Privacy = privacy.Digest,
         };
 }

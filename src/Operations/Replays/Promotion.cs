@@ -1,3 +1,4 @@
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Operations.Replays.Points;
@@ -132,7 +133,7 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
                 // One hold per attempt, so that the replay advances between attempts.
                 await using var hold = new ReplayHold(database, replay.Revision);
                 await hold.BeginAsync(cancellationToken);
-                await ExchangeAsync(hold, replay.Revision, erasures, cancellationToken);
+                await ExchangeAsync(hold, replay, erasures, cancellationToken);
                 return;
             }
             catch (Exception e)
@@ -155,6 +156,8 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
             );
         if (replay.State != ReplayState.Running)
             throw new PromotionRejectedException(replay.NotRunningMessage);
+        if (replay.IsOutdated)
+            throw new PromotionRejectedException(replay.OutdatedMessage);
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         if (await session.Command(Missing.In(revision)).FirstOrDefaultAsync<string>(cancellationToken) is { } partition)
             throw new PromotionRejectedException(
@@ -196,8 +199,9 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
         return await FinishedErasuresAsync(session, cancellationToken);
     }
 
-    async Task ExchangeAsync(ReplayHold hold, string revision, long erasures, CancellationToken cancellationToken)
+    async Task ExchangeAsync(ReplayHold hold, Replay replay, long erasures, CancellationToken cancellationToken)
     {
+        var revision = replay.Revision;
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         var live = await RevisionSql.LiveAsync(session, cancellationToken);
         Task ExecuteAsync(string sql) => Migrations.RunAsync(session, sql.In(revision, live), cancellationToken);
@@ -217,11 +221,15 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
         await ExecuteAsync(CopyRights);
         // 3. Live batches wait from here on, and the replay catches up to exactly the same offsets.
         await hold.CatchUpAsync(session, live, cancellationToken);
-        var state = await session
-            .Command("SELECT state FROM control.replays WHERE revision = $1", revision)
-            .FirstOrDefaultAsync<string>(cancellationToken);
+        var (state, isOutdated) = await session
+            .Command("SELECT state, is_outdated FROM control.replays WHERE revision = $1", revision)
+            .FirstOrDefaultAsync<(string?, bool)>(cancellationToken);
         if (state != "running")
             throw new PromotionRejectedException($"The replay in {revision} was discarded during the promotion.");
+        if (isOutdated)
+            throw new PromotionRejectedException(replay.OutdatedMessage);
+        if (await session.Command(RepairSql.SelectDeadLettered.In(revision, live)).FirstOrDefaultAsync<Guid?>(cancellationToken) is { } id)
+            throw new PromotionRejectedException($"Repair {replay.Name} would turn the stored event {id} into a dead letter. Discard it.");
         // If a topic was recreated meanwhile, only the live revision has the last records of the old one.
         if (await session.Command(Missing.In(revision)).FirstOrDefaultAsync<string>(cancellationToken) is { } partition)
             throw new ReplayBehindException($"The replay is missing events of {partition}.");
@@ -239,6 +247,7 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
         await ExecuteAsync(KeepCounting);
         await ExecuteAsync(ExchangeCounting);
         await ExecuteAsync(Exchange);
+        await ExecuteAsync(RepairSql.Promote);
         await ExecuteAsync(PointRewrites.Request);
         // 5. Fence the partition owners of both revisions, so that they look up the live revision again.
         await ExecuteAsync($"{ReplayStore.RaiseEpochs(live)}; {ReplayStore.RaiseEpochs(revision)}");

@@ -1,3 +1,5 @@
+using Pipeline.Operations.Replays.Repairs;
+
 namespace Pipeline.Operations.Replays;
 
 enum ReplayState
@@ -38,6 +40,8 @@ sealed record ReplayRequest(
 
     /// <summary>Instead of times: the offset before which each partition ends.</summary>
     public IReadOnlyList<TopicOffset>? ToOffsets { get; init; }
+
+    public Repair? Repair { get; init; }
 }
 
 /// <summary>A revision that is, or was, written alongside the live one.</summary>
@@ -70,6 +74,15 @@ sealed record Replay(
 
     /// <summary>Whether it was replaced by a rollback. Making it live again is then a promotion.</summary>
     public bool IsRolledBack { get; init; }
+
+    /// <summary>The repair that this replay introduces. It also keeps those of the live revision.</summary>
+    public Repair? Repair { get; init; }
+
+    /// <summary>Whether the live revision's repairs have changed since it was requested. It then mixes both.</summary>
+    public bool IsOutdated { get; init; }
+
+    public string OutdatedMessage =>
+        $"A repair was promoted or rolled back after replay {Name} was requested, so it can't be promoted. Discard it, and start a new one.";
 
     /// <summary>A partial replay can be compared, but not promoted.</summary>
     public bool IsPartial =>

@@ -164,7 +164,12 @@ static class ReplayEndpoints
                 replays,
                 (await replays.FindAsync(name, http.RequestAborted))!,
                 http.RequestAborted
-            )
+            ) with
+            {
+                Notice = replay.Repair is not null && (replay.ReplacedAt is null || replay.IsRolledBack)
+                    ? $"The original events are gone after {Replay.RollbackPeriod.Days} days, when the replaced revision is deleted. Until then, a rollback restores them."
+                    : null,
+            }
         );
     }
 

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Metrics;
 
 namespace Pipeline.Operations.Replays;
@@ -23,6 +25,7 @@ namespace Pipeline.Operations.Replays;
 /// Days before this one keep the previous live metrics, because their events have expired. Null if all days were
 /// recomputed.
 /// </param>
+/// <param name="Repair">The repair that the replay introduces, or null.</param>
 sealed record ReplayResponse(
     string Name,
     string Revision,
@@ -46,9 +49,14 @@ sealed record ReplayResponse(
     IReadOnlyList<string>? Topics,
     string? Points,
     DateTime? PointsFrom,
-    DateTime? RestatedFrom
+    DateTime? RestatedFrom,
+    Repair? Repair
 )
 {
+    /// <summary>What the operator should know after promoting a repair. Omitted otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Notice { get; init; }
+
     internal static async Task<ReplayResponse> ReadAsync(
         ReplayStore replays,
         Replay replay,
@@ -63,7 +71,7 @@ sealed record ReplayResponse(
             replay.Name,
             replay.Revision,
             replay.StateName,
-            replay.Error ?? points?.Problem,
+            replay.Error ?? points?.Problem ?? (replay.IsOutdated ? replay.OutdatedMessage : await replays.WhyRepairWaitsAsync(replay, cancellationToken)),
             replay.From,
             replay.To,
             replay.RateMax,
@@ -85,7 +93,8 @@ sealed record ReplayResponse(
             points?.From >= TimeLimits.Beginning
                 ? points.From
                 : null,
-            await replays.RestatedFromAsync(replay, cancellationToken)
+            await replays.RestatedFromAsync(replay, cancellationToken),
+            replay.Repair
         );
     }
 }

@@ -1,3 +1,4 @@
+using Pipeline.Operations.Replays.Repairs;
 using NpgsqlTypes;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Replays.History;
@@ -124,6 +125,7 @@ sealed class ReplayRevisions(NpgsqlConnection session)
         var live = await RevisionSql.LiveAsync(session, cancellationToken);
         await Migrations.RunAsync(session, DeleteUndoneIds.In(replay.Revision, live), cancellationToken);
         await Migrations.RunAsync(session, CopyErasedIds.In(replay.Revision, live), cancellationToken);
+        await Migrations.RunAsync(session, RepairSql.Prepare.In(replay.Revision, live), cancellationToken);
         if (!replay.IsPartial)
             await AnonymousSteps.CopyAsync(session, replay.Revision, live, cancellationToken);
         if (replay.LongestDuration is { } longest)
@@ -155,6 +157,19 @@ sealed class ReplayRevisions(NpgsqlConnection session)
                 reason
             )
             .RunAsync(cancellationToken);
+
+    /// <summary>Deletes the changes of a repair that is live or rejected.</summary>
+    public Task DeleteChangesAsync(Replay replay, CancellationToken cancellationToken) =>
+        // The row of the replay is locked last and briefly, because a rollback needs it.
+        Migrations.RunAsync(
+            session,
+            """
+            DELETE FROM control.repair_changes WHERE revision = '{0}'
+                AND EXISTS (SELECT FROM control.replays WHERE revision = '{0}' AND repair_ends IS NOT NULL);
+            UPDATE control.replays SET repair_ends = NULL WHERE revision = '{0}' AND repair_ends IS NOT NULL
+            """.In(replay.Revision),
+            cancellationToken
+        );
 
     /// <summary>
     /// Removes a discarded revision and its rows in schema control. It has no writers: its epochs were raised, and its

@@ -1,3 +1,5 @@
+using Pipeline.Contracts.Analysis;
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Operations.Replays;
@@ -37,6 +39,10 @@ static class ReplayStartEndpoint
             int? longestS,
         [Description("Replay only these comma-separated topics. The replay can be promoted only if none is left out.")]
             string? topic,
+        [Description("Repair stored events with this transform: the name of a Python file, without .py.")] string? repair,
+        [FromQuery(Name = "repair_from"), Description("Repair the events whose own time is this RFC 3339 time or later.")] Instant? repairFrom,
+        [FromQuery(Name = "repair_to"), Description("Repair the events whose own time is before this one.")] Instant? repairTo,
+        [FromQuery(Name = "repair_tenant"), Description("Repair only this tenant's events. Default: all tenants.")] string? repairTenant,
         CancellationToken cancellationToken
     )
     {
@@ -52,6 +58,21 @@ static class ReplayStartEndpoint
             return Problem.InvalidParameter("to", "and from must both be times or both be offsets.");
         if (from?.Time is { } since && to?.Time is { } until && since >= until)
             return QueryTime.ReversedRange("invalid_range", since, until);
+        Repair? change = null;
+        if (repair is not null || repairFrom is not null || repairTo is not null || repairTenant is not null)
+        {
+            if (repair is null || !TransformName.IsValid(repair))
+                return Problem.InvalidParameter("repair", TransformName.Requirement);
+            if ((from is not null ? "from" : to is not null ? "to" : topic is not null ? "topic" : null) is { } partial)
+                return Problem.InvalidParameter(partial, "can't be used with a repair, which replays all events. Use repair_from and repair_to.");
+            if (repairFrom is not { Utc: var first } || repairTo is not { Utc: var end })
+                return Problem.InvalidParameter(repairFrom is null ? "repair_from" : "repair_to", "is required for a repair.");
+            if (first >= end)
+                return Problem.InvalidParameter("repair_to", "must be after repair_from.");
+            change = new(repair, first, end, repairTenant);
+            if (change.CheckRange(await replays.RowsFromAsync(cancellationToken)) is { } error)
+                return Problem.InvalidParameter("repair_from", $"is too early. {error}");
+        }
         var request = new ReplayRequest(
             name,
             from?.Time,
@@ -63,6 +84,7 @@ static class ReplayStartEndpoint
             FromOffsets = from?.Offsets,
             ToOffsets = to?.Offsets,
             Topics = topics,
+            Repair = change,
         };
         return await replays.RequestAsync(request, cancellationToken) is { } replay
             ? ReplayEndpoints.Json(await ReplayResponse.ReadAsync(replays, replay, cancellationToken), 202)

@@ -1,3 +1,5 @@
+using Pipeline.Operations.Instances;
+using Pipeline.Operations.Replays.Repairs;
 using NpgsqlTypes;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Operations.Replays.Points;
@@ -10,7 +12,8 @@ sealed class ReplayStore(NpgsqlDataSource database)
 {
     const string Columns = """
         name, revision, state, error, logged_from, logged_to, rate_max, duration_max_ms, requested_at, started_at,
-        replaced_at, places_from, places_to, topics, is_rolled_back
+        replaced_at, places_from, places_to, topics, is_rolled_back, is_outdated, repair_transform, repair_from,
+        repair_to, repair_tenant, repair_checked, repair_changed, repair_version
         """;
 
     const string Select = $"SELECT {Columns} FROM control.replays";
@@ -44,9 +47,9 @@ sealed class ReplayStore(NpgsqlDataSource database)
         var insert = database.NamedCommand(
             $"""
             INSERT INTO control.replays (name, revision, state, logged_from, logged_to, rate_max, duration_max_ms,
-                places_from, places_to, topics)
+                places_from, places_to, topics, repair_transform, repair_from, repair_to, repair_tenant)
             SELECT coalesce(@name, revision), revision, 'requested', @from, @to, @rateMax, @durationMaxMs, @fromOffsets,
-                @toOffsets, @topics
+                @toOffsets, @topics, @transform, @repairFrom, @repairTo, @repairTenant
             FROM (SELECT 'rev_' || nextval('control.revision_numbers') AS revision) AS next
             ON CONFLICT DO NOTHING RETURNING {Columns}
             """,
@@ -66,6 +69,10 @@ sealed class ReplayStore(NpgsqlDataSource database)
                     NpgsqlDbType.Array | NpgsqlDbType.Text
                 ),
                 topics = (request.Topics?.ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Text),
+                transform = (request.Repair?.Transform, NpgsqlDbType.Text),
+                repairFrom = (request.Repair?.From, NpgsqlDbType.TimestampTz),
+                repairTo = (request.Repair?.To, NpgsqlDbType.TimestampTz),
+                repairTenant = (request.Repair?.Tenant, NpgsqlDbType.Text),
             }
         );
         return (await ReadAsync(insert, cancellationToken)).SingleOrDefault();
@@ -116,6 +123,18 @@ sealed class ReplayStore(NpgsqlDataSource database)
             )
             : replay.LongestDuration;
     }
+
+    /// <inheritdoc cref="RevisionSql.RowsFrom"/>
+    public Task<DateTime?> RowsFromAsync(CancellationToken cancellationToken) =>
+        database.Command(RevisionSql.RowsFrom).FirstOrDefaultAsync<DateTime?>(cancellationToken);
+
+    /// <returns>Why a repair has waited for some time without being started, or null.</returns>
+    public async Task<string?> WhyRepairWaitsAsync(Replay replay, CancellationToken cancellationToken) =>
+        replay is { State: ReplayState.Requested, Repair: { Version: null, Checked: 0 } }
+        && TimeProvider.System.GetUtcNow().UtcDateTime - replay.RequestedAt > 2 * InstanceStore.HeartbeatInterval
+        && !(await new InstanceStore(database).ListAsync(cancellationToken)).Exists(i => i.IsLive && i.Heartbeat.Roles.Contains("analysis"))
+            ? "The repair waits for a processor with the role analysis."
+            : null;
 
     /// <returns>The first day that the replay recomputes, or null if it recomputes all.</returns>
     public Task<DateTime?> RestatedFromAsync(Replay replay, CancellationToken cancellationToken) =>
@@ -191,6 +210,10 @@ sealed class ReplayStore(NpgsqlDataSource database)
             ToOffsets = Offsets(row.PlacesTo),
             Topics = row.Topics,
             IsRolledBack = row.IsRolledBack,
+            IsOutdated = row.IsOutdated,
+            Repair = row is { RepairTransform: { } transform, RepairFrom: { } from, RepairTo: { } to }
+                ? new(transform, from, to, row.RepairTenant, row.RepairChecked, row.RepairChanged, row.RepairVersion)
+                : null,
         });
 
     static IReadOnlyList<TopicOffset>? Offsets(string[]? texts) =>
@@ -211,6 +234,7 @@ sealed class ReplayStore(NpgsqlDataSource database)
         string[]? PlacesFrom,
         string[]? PlacesTo,
         string[]? Topics,
-        bool IsRolledBack
+        bool IsRolledBack,
+ bool IsOutdated, string? RepairTransform, DateTime? RepairFrom, DateTime? RepairTo, string? RepairTenant, long RepairChecked, long RepairChanged, string? RepairVersion
     );
 }

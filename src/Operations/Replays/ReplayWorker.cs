@@ -50,7 +50,7 @@ sealed class ReplayWorker(
 
     protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
         poller.WaitAsync(
-            "EXISTS (SELECT FROM control.replays WHERE state IN ('requested', 'running', 'discarding'))",
+            "EXISTS (SELECT FROM control.replays WHERE state IN ('requested', 'running', 'discarding') OR repair_ends IS NOT NULL)",
             cancellationToken
         );
 
@@ -107,7 +107,10 @@ sealed class ReplayWorker(
     {
         switch (replay.State)
         {
-            case ReplayState.Requested:
+            case ReplayState.Live or ReplayState.Refused when replay.Repair is not null:
+                await revisions.DeleteChangesAsync(replay, cancellationToken);
+                break;
+            case ReplayState.Requested when replay.Repair is not { Version: null }:
                 try
                 {
                     if (await planner.NamesAllTopicsAsync(replay, cancellationToken))

@@ -26,6 +26,20 @@ static partial class OperationsTables
             RevisionColumn = "revision",
         };
 
+    static TableDeclaration RepairChanges =>
+        new("control.repair_changes", TableKind.State, "The events that a repair changes, until it is promoted")
+        {
+            Users = ["user_id"],
+            PersonalData = ["value"],
+            Erasure = ErasureRule.Delete with
+            {
+                Description = "Deleted, or the assignee is removed",
+                Range = "received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5",
+            },
+            IsBackedUp = false,
+            RevisionColumn = "revision",
+        };
+
     static TableDeclaration MissingPoints =>
         new("control.missing_points", TableKind.State, "Positions of events whose InfluxDB points weren't found")
         {

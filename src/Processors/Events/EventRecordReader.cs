@@ -38,6 +38,9 @@ readonly record struct EventOrigin(
     public RedriveHeader? RedrivenFrom { get; init; }
 
     public bool HeadersTrusted { get; init; }
+
+    /// <inheritdoc cref="IngestHeader.IsMapped"/>
+    public bool IsMapped { get; init; }
 }
 
 /// <summary>A Kafka record that was rebuilt from its row in PostgreSQL, with its original append time.</summary>
@@ -50,6 +53,9 @@ sealed class StoredConsumeResult : ConsumeResult<byte[], byte[]>
 
     /// <inheritdoc cref="StoredRecord.GrownUs"/>
     public long? IncreaseUs { get; init; }
+
+    /// <inheritdoc cref="StoredRecord.IsRepaired"/>
+    public bool IsRepaired { get; init; }
 
     /// <summary>The topic's settings when the record was stored. Null if the topic is still configured.</summary>
     public TopicOptions? Settings { get; init; }
@@ -65,6 +71,7 @@ sealed class StoredConsumeResult : ConsumeResult<byte[], byte[]>
             TopicPartitionOffset = new TopicPartitionOffset(partition, record.Offset),
             EventId = record.EventId,
             IncreaseUs = record.GrownUs,
+            IsRepaired = record.IsRepaired,
             Settings = isConfigured
                 ? null
                 : new TopicOptions
@@ -131,6 +138,7 @@ sealed class EventRecordReader(TopicOptions topic, string topicId, TimeProvider 
             Tenant = header?.Tenant ?? Origin.Tenant,
             Tool = header?.Tool,
             Version = header?.Version,
+            IsMapped = header is { IsMapped: true },
             ReceivedAtUs = receivedUs,
             Header = headerBytes,
             SentAtUs = sentAtUs ?? attemptUs,

@@ -72,6 +72,12 @@ sealed class EventsPostgresState(
         CancellationToken cancellationToken
     ) => postgres.RunAsync(token => erasures.FindUndoneAsync(copies, token), cancellationToken);
 
+    /// <inheritdoc cref="TombstoneReader.FindSupersededAsync"/>
+    public Task<List<int>> FindSupersededAsync(
+        IReadOnlyCollection<(string Tenant, Guid EventId, long? Offset)> copies,
+        CancellationToken cancellationToken
+    ) => postgres.RunAsync(token => erasures.FindSupersededAsync(copies, token), cancellationToken);
+
     /// <inheritdoc cref="StoredTimes.ReadAsync"/>
     public async Task<Dictionary<(string Tenant, Guid EventId), long>> ReadTimesAsync(
         IReadOnlyCollection<(string Tenant, Guid EventId)> events,

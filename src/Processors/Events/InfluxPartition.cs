@@ -38,6 +38,7 @@ sealed class InfluxPartition(
     readonly Tombstones _tombstones = new();
     readonly List<(int Index, string Tenant, Guid EventId, DateTime LoggedAt)> _maybeErased = [];
     readonly List<(int Index, EventCopy Copy)> _maybeUndone = [];
+    readonly List<(int Index, (string, Guid, long?) Copy)> _maybeSuperseded = [];
     readonly HashSet<int> _erased = [];
     readonly List<DeadLetter> _deadLetters = [];
     readonly List<EventFault> _skipped = [];
@@ -192,6 +193,7 @@ sealed class InfluxPartition(
         _deadLetters.Clear();
         _maybeErased.Clear();
         _maybeUndone.Clear();
+        _maybeSuperseded.Clear();
         _erased.Clear();
         _pendingTimeLookups.Clear();
         _times!.BeginBatch();
@@ -232,9 +234,9 @@ sealed class InfluxPartition(
             else if (!_times!.TryResolve(_reader))
                 _pendingTimeLookups.Add(index);
             else if (!_tombstones.Any)
-                Add(index, batch);
+                Add(index, record.Offset, batch);
             else
-                AddUnlessErased(index, batch);
+                AddUnlessErased(index, record.Offset, batch);
         }
         catch (Exception e)
         {
@@ -273,15 +275,18 @@ sealed class InfluxPartition(
         )
             is not null;
 
-    void Add(int index, PointBatch batch)
+    void Add(int index, long offset, PointBatch batch)
     {
         batch.Add(index, _reader!);
         var (id, receivedUs) = (_reader!.Origin.EventId, _reader.Origin.ReceivedAtUs);
         if (_tombstones.MayBeUndone(id, receivedUs))
             _maybeUndone.Add((batch.Count - 1, new(_reader.Origin.Tenant, id, UnixTime.FromUs(receivedUs))));
+        var (isMapped, occurredUs) = (_reader.Origin is { IsMapped: true, RedrivenFrom: null }, _reader.Origin.OccurredAtUs);
+        if (isMapped || occurredUs >= _tombstones.RepairedTimes.FromUs && occurredUs < _tombstones.RepairedTimes.ToUs)
+            _maybeSuperseded.Add((batch.Count - 1, (_reader.Origin.Tenant, id, isMapped ? offset : null)));
     }
 
-    void AddUnlessErased(int index, PointBatch batch)
+    void AddUnlessErased(int index, long offset, PointBatch batch)
     {
         var value = _reader!.Bytes;
         Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
@@ -292,14 +297,14 @@ sealed class InfluxPartition(
             _erasedCount++;
             return;
         }
-        Add(index, batch);
+        Add(index, offset, batch);
         if (_tombstones.Contains(origin.Tenant, userId))
             _maybeErased.Add((batch.Count - 1, origin.Tenant, origin.EventId, UnixTime.FromUs(origin.LoggedAtUs)));
     }
 
     /// <summary>
-    /// Removes the points of erased and undone events, and groups the rest by tenant. If an erased user's event arrives
-    /// after the tombstone, only a lookup of its id shows whether it is new or was sent again.
+    /// Removes the points of erased, undone and superseded events, and groups the rest by tenant. If an erased user's
+    /// event arrives after the tombstone, only a lookup of its id shows whether it is new or was sent again.
     /// </summary>
     /// <returns>One range of points for each tenant's bucket.</returns>
     async Task<IReadOnlyList<PointRange>> FilterAndGroupAsync(PointBatch batch, CancellationToken cancellationToken)
@@ -317,6 +322,9 @@ sealed class InfluxPartition(
             foreach (var i in await postgres.FindUndoneAsync(_maybeUndone.ConvertAll(m => m.Copy), cancellationToken))
                 _erased.Add(_maybeUndone[i].Index);
         _erasedCount += _erased.Count;
+        if (_maybeSuperseded.Count > 0)
+            foreach (var i in await postgres.FindSupersededAsync(_maybeSuperseded.ConvertAll(m => m.Copy), cancellationToken))
+                _erased.Add(_maybeSuperseded[i].Index);
         _limitedCount = batch.Fields.LimitedTenants.Count;
         fields.LogLimited(batch.Fields);
         return batch.GroupByTenant(_erased);

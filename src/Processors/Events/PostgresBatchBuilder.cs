@@ -134,6 +134,8 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, ParseGuard
         row.AttemptSentAtMs = origin.AttemptSentAtMs;
         row.IsTimeCorrected = origin.IsTimeCorrected;
         row.RedrivenFrom = origin.RedrivenFrom;
+        row.IsMapped = origin.IsMapped;
+        row.IsRepaired = record.Original is StoredConsumeResult { IsRepaired: true };
         row.RecordKey = record.Key;
         if (_reader.Bytes != record.Value)
             row.WrappedValue = record.Value.AsArray();

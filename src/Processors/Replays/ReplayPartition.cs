@@ -12,8 +12,8 @@ using Pipeline.Sinks.DeadLetters;
 namespace Pipeline.Processors.Replays;
 
 /// <summary>
-/// Replays one partition, with the same processor as for live records. Earlier generations and records that have
-/// expired in Kafka are read from PostgreSQL first. The rest is read from Kafka.
+/// Replays one partition, with the same processor as for live records. Earlier generations, records that have
+/// expired in Kafka and those before a repair's end are read from PostgreSQL first. The rest is read from Kafka.
 /// </summary>
 /// <param name="openProcessor">Opens the processor for this partition or for an orphaned one.</param>
 /// <param name="topics">The configured event topics.</param>
@@ -179,8 +179,8 @@ sealed class ReplayPartition(
     }
 
     /// <summary>
-    /// Replays from PostgreSQL the records that have expired in Kafka. Throws if the live consumer hasn't passed them
-    /// yet, so that the worker retries.
+    /// Replays from PostgreSQL the records that have expired in Kafka, or that a repair may have changed. Throws if the
+    /// live consumer hasn't passed them yet, so that the worker retries.
     /// </summary>
     async Task<long> ReplayExpiredAsync(
         StoredPartition generation,
@@ -189,7 +189,9 @@ sealed class ReplayPartition(
         CancellationToken cancellationToken
     )
     {
-        var start = Math.Min(end, (await metadata.Kafka.ReadExtentAsync(partition.Topic, partition.Partition)).Start);
+        var oldest = (await metadata.Kafka.ReadExtentAsync(partition.Topic, partition.Partition)).Start;
+        var repairedTo = await rows.Repairs.ReadEndAsync(replay.Revision, generation, cancellationToken);
+        var start = Math.Min(end, Math.Max(oldest, repairedTo));
         if (next < start)
         {
             if (!await positions.TryPinRowsAsync(replay, generation, cancellationToken))
@@ -255,7 +257,8 @@ sealed class ReplayPartition(
     {
         try
         {
-            return await rows.ReadAsync(generation, next, end, cancellationToken);
+            var (records, pageEnd) = await rows.ReadAsync(generation, next, end, cancellationToken);
+            return (await rows.Repairs.ApplyAsync(replay, generation, records, cancellationToken), pageEnd);
         }
         catch (DecryptionException e)
         {

@@ -106,6 +106,7 @@ static class DeadLetterRow
     public static DeadLetter ToDeadLetter(StoredDeadLetter stored) =>
         new()
         {
+            IsMapped = stored.Consumer == MappedDeadLetters.Consumer,
             Tenant = stored.Tenant,
             Offset = stored.Offset,
             Stage = stored.Stage,

@@ -84,7 +84,8 @@ readonly partial record struct DeadLetterUser(string? UserId, long? TimestampUs)
     static List<string> FindUserIds(string text) =>
         [.. UserField().Matches(text).Select(m => Decode(m.Groups[1].Value)).Where(id => id.Length > 0)];
 
-    static string Decode(string token)
+    /// <returns>The text of a JSON string or number. Empty if it has an invalid escape.</returns>
+    public static string Decode(string token)
     {
         try
         {

@@ -1,3 +1,4 @@
+using Pipeline.Sinks.Postgres.Events.Ledger;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Sinks.Redaction;
@@ -19,11 +20,11 @@ static class RedactedEvents
         WHERE tenant = $1 AND received_at <= $2 AND occurred_at >= $3 AND occurred_at < $4 AND {Assignees.MayBePresentSql}
         """;
 
-    const string Update = """
+    const string Update = $"""
         WITH redacted AS (UPDATE events SET value = $4 WHERE log_id = $1 AND "offset" = $2 AND logged_at = $3
             RETURNING event_id, tenant),
             emptied AS (UPDATE event_ledger l SET digest = '' FROM redacted r
-                WHERE (l.event_id, l.tenant) = (r.event_id, r.tenant))
+                WHERE (l.event_id, l.tenant) = (r.event_id, r.tenant) AND l.digest <> {RepairMarkers.ChangedSql})
         INSERT INTO control.redacted_events SELECT * FROM redacted ON CONFLICT DO NOTHING
         """;
 

@@ -1,3 +1,4 @@
+using Pipeline.Sinks.Postgres.Events.Ledger;
 using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Sinks.Redaction;
@@ -13,7 +14,31 @@ sealed class TombstoneReader(NpgsqlDataSource database)
     {
         await using var connection = await database.OpenConnectionAsync(cancellationToken);
         var version = await connection.Command(Tombstones.ReadVersion).SingleAsync<long>(cancellationToken);
+        if (version == tombstones.Version)
+            return false;
+        var (from, to) = await connection
+            .Command("SELECT min(occurred_from), max(occurred_to) FROM pipeline.repairs")
+            .SingleAsync<(DateTime?, DateTime?)>(cancellationToken);
+        tombstones.RepairedTimes = (from?.ToUnixUs() ?? 0, to?.ToUnixUs() ?? 0);
         return await tombstones.RefreshAsync(connection, version, cancellationToken);
+    }
+
+    /// <summary>Finds the copies whose content isn't the stored one: originals of repaired events, and mapped duplicates.</summary>
+    /// <param name="copies">The offset is null unless the event is mapped.</param>
+    /// <returns>Their indexes.</returns>
+    public Task<List<int>> FindSupersededAsync(
+        IReadOnlyCollection<(string Tenant, Guid EventId, long? Offset)> copies,
+        CancellationToken cancellationToken
+    )
+    {
+        const string Select = $"""
+            SELECT c.number::int - 1 FROM unnest($1::text[], $2::uuid[], $3::bigint[]) WITH ORDINALITY AS c (tenant, event_id, "offset", number),
+                LATERAL (SELECT * FROM pipeline.event_ledger WHERE event_id = c.event_id AND tenant = c.tenant OFFSET 0) AS l
+            WHERE l.digest IN {RepairMarkers.AllSql} OR l."offset" <> c."offset"
+            """;
+        return database
+            .Command(Select, copies.Select(c => c.Tenant).ToArray(), copies.Select(c => c.EventId).ToArray(), copies.Select(c => c.Offset).ToArray())
+            .ToListAsync<int>(cancellationToken);
     }
 
     /// <returns>The indexes of the copies that have been undone.</returns>

@@ -140,6 +140,13 @@ sealed class Tombstones
     public bool MayBeUndone(Guid eventId, long receivedUs) =>
         receivedUs <= _undoneUntilUs && EventIdentity.IsOfSource(eventId);
 
+    /// <summary>Whether any erasure covers an event, even one whose tombstone has expired.</summary>
+    public bool WasErased(string tenant, ReadOnlySpan<byte> userId, long receivedUs, long occurredUs) =>
+        receivedUs <= _erasedUntilUs && Covers(_erasures, tenant, Encoding.UTF8.GetString(userId), receivedUs, occurredUs);
+
+    /// <summary>The event times that the live revision's repairs span. Only <see cref="TombstoneReader"/> sets them.</summary>
+    public (long FromUs, long ToUs) RepairedTimes { get; set; }
+
     public bool WasErasedBefore(EventRow row, DateTime time) =>
         Find(_erasures, row.Tenant, row.UserId)
             ?.Exists(t => t.ReceivedUntilUs < time.ToUnixUs() && t.Covers(row.ReceivedAtUs, row.OccurredAtUs)) == true;
@@ -150,6 +157,10 @@ sealed class Tombstones
     /// </summary>
     public bool Covers(DeadLetter deadLetter)
     {
+        if (deadLetter.IsMapped)
+            return deadLetter.LoggedAtUs <= _erasedUntilUs
+                && MappedDeadLetters.ListPossibleIds(MappedDeadLetters.GetText(deadLetter))
+                    .Any(id => Covers(_erasures, deadLetter.Tenant, id, deadLetter.LoggedAtUs, deadLetter.LoggedAtUs));
         if (!Any)
             return false;
         var owner = DeadLetterUser.From(deadLetter);

@@ -13,6 +13,9 @@ static class TrafficRuleFilter
         batch.Rules = ranges;
         batch.Events.RemoveAll(row =>
         {
+            // The rule has let the original pass, and the repaired fields must not change that.
+            if (row.IsRepaired)
+                return false;
             var attributes = new EventAttributes(
                 row.EventId,
                 row.Tenant,

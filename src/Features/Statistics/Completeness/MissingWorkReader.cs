@@ -84,7 +84,14 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
                 WHERE (tenant = $1::text) IS NOT FALSE AND (project_id = $2::text) IS NOT FALSE
                     AND outcome = 'stored' AND events > 0 LIMIT $3) AS q
             """;
-        var count = await CountDeadLettersAsync(scope, cancellationToken);
+        // A record of a mapped topic can't be read without its transform, so it may hold any work of its tenant.
+        const string mappedSql = $"""
+            SELECT count(*) FROM control.dead_letters
+            WHERE consumer = '{MappedDeadLetters.Consumer}' AND closed_at IS NULL AND (tenant = $1::text) IS NOT FALSE
+                AND (failed_first >= $2::timestamptz) IS NOT FALSE
+            """;
+        var count = await CountDeadLettersAsync(scope, cancellationToken)
+            + await database.Command(mappedSql, scope.Tenant, scope.Query?.Edges[0].AddDays(-1)).SingleAsync<long>(cancellationToken);
         if (count == 0)
             return null;
         var total = await database.Command(totalSql, scope.Tenant).SingleAsync<long>(cancellationToken);

@@ -5,10 +5,10 @@ namespace Pipeline.Operations.DeadLetters.Redrive;
 /// <summary>Checks without writing whether an event would become a <c>conflicting_duplicate</c>.</summary>
 sealed class EventConflicts(NpgsqlDataSource database)
 {
-    const string Sql = """
+    const string Sql = $"""
         SELECT e.value FROM pipeline.event_ledger l
         JOIN pipeline.events e ON (e.log_id, e."offset", e.logged_at) = (l.log_id, l."offset", l.logged_at)
-        WHERE l.event_id = $1 AND l.tenant = $2 AND l.digest <> ''
+        WHERE l.event_id = $1 AND l.tenant = $2 AND l.digest <> '' AND l.digest NOT IN {RepairMarkers.AllSql}
         """;
 
     public async Task<bool> ExistsAsync(

@@ -26,7 +26,8 @@ static class DeadLetterErasure
         var (deleted, redacted, kept) = (0L, 0L, 0L);
         await using var changes = new NpgsqlBatch(session);
         var select = $"""
-            SELECT consumer, topic_id, partition, "offset", key, value, header_names, header_values, reason, sealed_by
+            SELECT consumer, topic_id, partition, "offset", key, value, header_names, header_values, reason, sealed_by,
+                message
             FROM {table} WHERE tenant = $1 AND logged_at <= $2
             """;
         await foreach (
@@ -44,10 +45,16 @@ static class DeadLetterErasure
             var headers = row.HeaderNames.Select(
                 (name, i) => KeyValuePair.Create(name, Decrypt(row.HeaderValues[i], DeadLetterCipher.HeaderPart(i)))
             );
-            var owner = DeadLetterUser.From(reason, Decrypt(row.Key, DeadLetterCipher.KeyPart), value, headers);
-            if (!IsInRange(request, owner.TimestampUs))
+            var recordKey = Decrypt(row.Key, DeadLetterCipher.KeyPart);
+            var owner = DeadLetterUser.From(reason, recordKey, value, headers);
+            var isMapped = row.Consumer == MappedDeadLetters.Consumer;
+            if (!isMapped && !IsInRange(request, owner.TimestampUs))
                 continue;
-            if (BelongsTo(user, quoted, owner, reason, value))
+            if (
+                isMapped
+                    ? MappedDeadLetters.Mentions(MappedDeadLetters.GetText(recordKey, value, headers.Select(h => h.Value), row.Message), request)
+                    : BelongsTo(user, quoted, owner, reason, value)
+            )
             {
                 changes.BatchCommands.Add(SqlCommands.BatchCommand($"DELETE FROM {table} {AtPosition}", key));
                 deleted++;
@@ -110,6 +117,7 @@ static class DeadLetterErasure
         string[] HeaderNames,
         byte[]?[] HeaderValues,
         string Reason,
-        string? SealedBy
+        string? SealedBy,
+        string Message
     );
 }

@@ -1,3 +1,5 @@
+using Pipeline.Operations.Replays.Repairs;
+
 namespace Pipeline.Operations.Replays.Diff;
 
 /// <summary>How a replay differs from the live revision.</summary>
@@ -41,6 +43,9 @@ sealed record RevisionDiff(
     /// Annotation tasks that were not compared, fully or in part, because they are still being processed.
     /// </summary>
     public long PendingTasks { get; init; }
+
+    /// <summary>What the replay's repair changes. Null without a repair, and once it has been promoted.</summary>
+    public RepairDiff? Repair { get; init; }
 }
 
 /// <param name="Rows">The number of rows with a different value.</param>

@@ -1,3 +1,5 @@
+using Pipeline.Sinks.Postgres.Schema.Declarations;
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Sinks.Postgres.Schema;
 
@@ -7,7 +9,7 @@ namespace Pipeline.Operations.Replays.Diff;
 /// Compares the aggregates of a replay with those of the live revision at the same offsets. Rows are summed over
 /// partitions first.
 /// </summary>
-sealed class RevisionDiffReader(NpgsqlDataSource database)
+sealed class RevisionDiffReader(NpgsqlDataSource database, DataCatalog? catalog = null)
 {
     /// <summary>The number of differences listed per column.</summary>
     const int ListedMax = 10;
@@ -98,6 +100,9 @@ sealed class RevisionDiffReader(NpgsqlDataSource database)
                     : [],
             DifferingTasks = tasks.Differing,
             PendingTasks = tasks.Pending,
+            Repair = withChanges && replay.Repair is not null
+                ? await new RepairDiffReader(session, replay.Revision, live).ReadAsync(catalog?.Steps<IClosedMonths>() ?? [], cancellationToken)
+                : null,
         };
     }
 

@@ -1,3 +1,4 @@
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Sinks.Postgres.Events.Rows;
@@ -31,8 +32,11 @@ sealed class EarlierObjects(NpgsqlConnection session, string revision, string li
     {
         await CopyAsync(ObjectTable.Instance, "objects", ObjectTimes, "", cancellationToken);
         // After an erasure, a task can count submissions whose rows were dropped, yet have no time before the cutoff.
-        var withoutRows =
-            $"UNION ALL SELECT key, true, true FROM {live}.tasks l JOIN {revision}.tasks r USING (key) WHERE l.submits > r.submits";
+        var withoutRows = $"""
+            UNION ALL SELECT key, true, true FROM {live}.tasks l JOIN {revision}.tasks r USING (key) WHERE l.submits > r.submits
+                AND NOT EXISTS (SELECT FROM ({RepairSql.ChangedTasks.In(revision)}) AS c
+                    WHERE (c.task_id, c.project_id, c.tenant) = (split_part(l.task_id, chr(1), 1), l.project_id, l.tenant))
+            """;
         await CopyAsync(TaskTable.Instance, "tasks", TaskTimes, withoutRows, cancellationToken);
     }
 

@@ -1,3 +1,4 @@
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 
@@ -12,12 +13,15 @@ sealed class EarlierRows(NpgsqlConnection session, DataCatalog catalog, string r
 {
     /// <summary>
     /// As with objects, tasks that began before the cutoff are copied whole. So are tasks that an erased person worked
-    /// on, because those anonymous steps have no rows either.
+    /// on, because those anonymous steps have no rows either, unless that would undo a repair.
     /// </summary>
-    const string EarlierTasks = """
+    const string EarlierTasks = $$"""
         CREATE TEMPORARY TABLE earlier_annotation_tasks ON COMMIT DROP AS
-        SELECT task_id, project_id, tenant FROM {1}.task_steps WHERE occurred_at < {2} OR user_id IS NULL
-        UNION SELECT task_id, project_id, tenant FROM {1}.task_marks WHERE bucket < {2} OR user_id < chr(2)
+        SELECT task_id, project_id, tenant FROM {1}.task_steps WHERE user_id IS NULL
+        UNION SELECT task_id, project_id, tenant FROM {1}.task_marks WHERE user_id < chr(2)
+        EXCEPT {{RepairSql.ChangedTasks}}
+        UNION SELECT task_id, project_id, tenant FROM {1}.task_steps WHERE occurred_at < {2}
+        UNION SELECT task_id, project_id, tenant FROM {1}.task_marks WHERE bucket < {2}
         UNION SELECT task_id, project_id, tenant FROM {0}.task_steps WHERE occurred_at < {2}
         UNION SELECT task_id, project_id, tenant FROM {0}.task_marks WHERE bucket < {2};
         ANALYZE earlier_annotation_tasks
@@ -124,6 +128,7 @@ sealed class EarlierRows(NpgsqlConnection session, DataCatalog catalog, string r
         await RunAsync(EarlierTasks, cancellationToken);
         foreach (var table in catalog.Tables)
             await CopyAsync(table, cancellationToken);
+        await RunAsync(RepairSql.AfterMerge, cancellationToken);
         foreach (var sql in catalog.Steps<IReplayStep>().SelectMany(step => step.AfterCopy(revision)))
             await RunAsync(sql, cancellationToken);
         await RunAsync(Follow, cancellationToken);

@@ -64,7 +64,7 @@ static class LiveCarryOver
         CREATE TEMPORARY TABLE revalidated ON COMMIT DROP AS
         SELECT DISTINCT tenant, bucket, date_trunc('day', bucket, 'UTC') AS day FROM differing_quality
         WHERE {IsRevalidated};
-        {Replace("quality", "bucket", "outcome", ", late, skewed, outliers, deliveries")};
+        {Replace("quality", "bucket", "outcome", ", late, skewed, outliers, deliveries", IsUnseen)};
         {Replace("readings", "bucket", "code, field")};
         {Replace("unknown_words", "day", "field, word")}
         """;
@@ -72,12 +72,15 @@ static class LiveCarryOver
     /// <summary>With unchanged validation, a replay counts at most as many records with each outcome as live.</summary>
     const string IsRevalidated = "missing < 0 AND outcome <> 'duplicate'";
 
+    /// <summary>Duplicates have no rows, so a replay that reads rows never sees them.</summary>
+    const string IsUnseen = "missing > 0 AND outcome = 'duplicate'";
+
     /// <summary>
     /// Tenant, metric, its total in live, and its total after <see cref="Quality"/>.
     /// </summary>
     public const string QualityChanges = $$"""
         SELECT tenant, m.name, sum(m.live)::float8, sum(CASE WHEN missing = 0
-            OR is_revalidated THEN m.replay ELSE m.live END)::float8
+            OR is_revalidated AND NOT ({{IsUnseen}}) THEN m.replay ELSE m.live END)::float8
         FROM (SELECT *, bool_or({{IsRevalidated}}) OVER (PARTITION BY tenant, bucket) AS is_revalidated FROM (
             SELECT tenant, bucket, outcome, sum(live * events) AS events, sum((2 * live - 1) * events) AS missing,
                 sum(live * skewed) AS skewed, sum((1 - live) * skewed) AS replay_skewed,
@@ -104,12 +107,13 @@ static class LiveCarryOver
             GROUP BY tenant, project_id, {{key}} HAVING sum(events) <> 0
             """;
 
-    static string Replace(string table, string time, string key, string otherSums = "")
+    static string Replace(string table, string time, string key, string otherSums = "", string keepsLive = "false")
     {
         var group = $"tenant, project_id, {time}, {key}";
         var columns = $"log_id, {group}, events{otherSums}";
         return $$"""
-            DELETE FROM differing_{{table}} WHERE (tenant, {{time}}) IN (SELECT tenant, {{time}} FROM revalidated);
+            DELETE FROM differing_{{table}} WHERE (tenant, {{time}}) IN (SELECT tenant, {{time}} FROM revalidated)
+                AND NOT ({{keepsLive}});
             ANALYZE differing_{{table}};
             DELETE FROM {0}.{{table}} WHERE ({{group}}) IN (SELECT {{group}} FROM differing_{{table}});
             INSERT INTO {0}.{{table}} ({{columns}}) SELECT {{columns}} FROM {1}.{{table}}

@@ -74,7 +74,7 @@ sealed class LiveCopies(NpgsqlDataSource database)
         foreach (var row in batch.Events)
         {
             row.IsLaterCopy = later.Contains(row.Offset) && !deadLetters.ContainsKey(row.Offset);
-            if (redacted.Contains(row.Offset) && !row.IsLaterCopy && !conflicts.Contains(row.Offset))
+            if (redacted.Contains(row.Offset) && row is { IsLaterCopy: false, IsRepaired: false } && !conflicts.Contains(row.Offset))
                 row.Redact(Assignees.Remove([.. row.Value], _ => true) ?? row.Value);
             // A redrive that fails gets no dead letter of its own: the original one stays open.
             if (
@@ -88,7 +88,8 @@ sealed class LiveCopies(NpgsqlDataSource database)
             if (conflicts.Contains(row.Offset))
                 batch.DeadLetters.Add(row.ToDeadLetter(Conflict));
             else if (
-                row is { IsLaterCopy: false } and ({ WrappedValue: not null } or { Type: EventType.Custom })
+                !row.IsLaterCopy
+                && (row is { WrappedValue: not null } or { Type: EventType.Custom } || later.Contains(row.Offset))
                 && !stored.Contains(row.Offset)
                 && await FindClosedAsync(session, partition, row, cancellationToken) is { } closed
             )

@@ -31,13 +31,15 @@ sealed class ReplayPlanner(IConfiguredTopics topics, ITopicCatalog catalog, Stor
     public async Task<ReplayScope> PlanAsync(Replay replay, CancellationToken cancellationToken)
     {
         var rowsFrom = await records.RowsFromAsync(cancellationToken);
+        if (replay.Repair?.CheckRange(rowsFrom) is { } error)
+            throw new ReplayRejectedException(error);
         var current = new List<(string Topic, StoredPartition Stored)>();
         foreach (var topic in topics.EventTopics)
         foreach (var stored in await records.PartitionsByIdAsync(await catalog.ReadIdAsync(topic), cancellationToken))
             current.Add((topic, stored));
         if (replay.IsPartial)
             return new ReplayScope(await RangesAsync(replay, current, cancellationToken), rowsFrom);
-        if (rowsFrom is null || !await MayLackRowsAsync(current, rowsFrom.Value, cancellationToken))
+        if (rowsFrom is null || !await MayLackRowsAsync(replay, current, rowsFrom.Value, cancellationToken))
             return new ReplayScope(null, rowsFrom);
         var restatedFrom = EarlierDays.RestatedFrom(rowsFrom.Value);
         return restatedFrom < replay.RequestedAt
@@ -47,8 +49,9 @@ sealed class ReplayPlanner(IConfiguredTopics topics, ITopicCatalog catalog, Stor
             );
     }
 
-    /// <summary>Whether retention may have dropped rows of records that Kafka doesn't have either.</summary>
+    /// <summary>Whether retention may have dropped rows of records that the replay can't read from Kafka.</summary>
     async Task<bool> MayLackRowsAsync(
+        Replay replay,
         List<(string Topic, StoredPartition Stored)> current,
         DateTime rowsFrom,
         CancellationToken cancellationToken
@@ -69,7 +72,9 @@ sealed class ReplayPlanner(IConfiguredTopics topics, ITopicCatalog catalog, Stor
                 return true;
         foreach (var (topic, stored) in current)
             if (
-                stored.FirstOffset < (await catalog.ReadExtentAsync(topic, stored.Partition)).Start
+                (replay.Repair is not null && stored.FirstOffset < stored.NextOffset
+                    || stored.FirstOffset < await records.Repairs.ReadEndAsync("pipeline", stored, cancellationToken)
+                    || stored.FirstOffset < (await catalog.ReadExtentAsync(topic, stored.Partition)).Start)
                 && await records.MayLackRowsAsync(stored, rowsFrom, cancellationToken)
             )
                 return true;

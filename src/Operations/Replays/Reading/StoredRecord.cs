@@ -20,6 +20,9 @@ sealed record StoredRecord(
 {
     public string? Tenant { get; init; }
 
+    /// <summary>Whether a repair has changed the value.</summary>
+    public bool IsRepaired { get; init; }
+
     /// <summary>Whether the live consumer trusted the headers that were stored with the record.</summary>
     public bool HeadersTrusted { get; init; } = true;
 }

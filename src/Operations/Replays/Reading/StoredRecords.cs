@@ -1,3 +1,4 @@
+using Pipeline.Operations.Replays.Repairs;
 using System.Data;
 using Pipeline.Operations.Retention;
 using Pipeline.Sinks.DeadLetters;
@@ -64,6 +65,8 @@ sealed class StoredRecords(NpgsqlDataSource database, DeadLetterCipher? cipher =
         """;
 
     readonly DeadLetterCipher _cipher = cipher ?? DeadLetterCipher.None;
+
+    public RepairedRecords Repairs { get; } = new(database);
 
     /// <summary>
     /// Ordered by partition, then oldest first. A recreated topic has several topic ids, and each may have had a

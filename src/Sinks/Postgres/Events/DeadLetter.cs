@@ -43,6 +43,9 @@ sealed record DeadLetter
     /// <summary>Whether a tombstone covers the record. If so, it is counted as dropped and isn't stored.</summary>
     public bool IsErased { get; set; }
 
+    /// <summary>Whether the record is from a mapped topic, and so has no known format.</summary>
+    public bool IsMapped { get; init; }
+
     /// <summary>The traffic rule that dead-lettered the event, or null if there was another cause.</summary>
     public int? RuleId { get; init; }
 

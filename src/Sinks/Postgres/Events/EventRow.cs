@@ -166,6 +166,15 @@ sealed class EventRow
 
     public void Redact(ArraySegment<byte> value) => (_value, IsRedacted) = (value, true);
 
+    /// <summary>Whether a repair has changed the event. If so, the ledger gets a marker instead of its digest.</summary>
+    public bool IsRepaired { get; set; }
+
+    /// <inheritdoc cref="IngestHeader.IsMapped"/>
+    public bool IsMapped { get; set; }
+
+    /// <summary>Whether a copy with other content is a duplicate and not a conflict.</summary>
+    public bool IsIdentifiedById => IsMapped || EventIdentity.IsOfSource(EventId);
+
     /// <summary>Releases the event's bytes and contents, to save memory when many rows are held.</summary>
     public void DropValue() => (_value, Label, Data) = (ArraySegment<byte>.Empty, null, null);
 

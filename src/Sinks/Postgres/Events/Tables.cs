@@ -34,6 +34,12 @@ static partial class SinkTables
             Retention = RetentionRule.InCode("`Retention:Rows`, or `Retention:Ledger` if that is longer"),
         };
 
+    static TableDeclaration Repairs =>
+        new("revision.repairs", TableKind.Decision, "The range of each repair, and its end in each partition")
+        {
+            Replay = ReplayRule.InCode("Copied at the start"),
+        };
+
     static TableDeclaration Outcomes =>
         new("revision.outcomes", TableKind.Derived, "How many of a partition's records had each outcome")
         {

@@ -34,6 +34,7 @@ CREATE VIEW quality      AS SELECT * FROM {revision}.quality;
 CREATE VIEW readings     AS SELECT * FROM {revision}.readings;
 CREATE VIEW unknown_words WITH (security_barrier) AS SELECT * FROM {revision}.unknown_words WHERE {own};
 CREATE VIEW switched     AS SELECT * FROM {revision}.switched;
+CREATE VIEW repairs      AS SELECT * FROM {revision}.repairs;
 CREATE VIEW names        AS SELECT * FROM control.names;
 CREATE VIEW dead_letters AS SELECT * FROM {revision}.dead_letters UNION ALL SELECT * FROM control.dead_letters;
 

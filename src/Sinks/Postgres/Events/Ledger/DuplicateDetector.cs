@@ -41,7 +41,7 @@ sealed class DuplicateDetector
 
     /// <summary>
     /// Returns the known events whose stored JSON must be read because the digests differ. The difference may be a
-    /// conflict, or only formatting. Erased and imported events aren't compared.
+    /// conflict, or only formatting. Erased, repaired, mapped and imported events aren't compared.
     /// </summary>
     public IEnumerable<KnownEvent> GetDigestMismatches() =>
         FirstOccurrences
@@ -50,7 +50,8 @@ sealed class DuplicateDetector
                 _known.TryGetValue(r.Key, out var known)
                 && known.Digest.Length > 0
                 && !DigestsEqual(known.Digest, r.Digest)
-                && !EventIdentity.IsOfSource(r.EventId)
+                && !RepairMarkers.Contains(known.Digest)
+                && !r.IsIdentifiedById
             )
             .Select(r => _known[r.Key])
             .Distinct();
@@ -73,7 +74,7 @@ sealed class DuplicateDetector
             var first = _firstByKey[row.Key];
             var isDuplicate = _known.TryGetValue(row.Key, out var known)
                 ? IsDuplicate(row, known.Digest, known.Value.AsSegment())
-                : IsDuplicate(row, first.Digest, first.IsErased || first.IsRedacted ? default : first.Value);
+                : IsDuplicate(row, first.Digest, first.IsErased || first.IsRedacted || first.IsRepaired ? default : first.Value);
             (isDuplicate ? duplicates : conflicting).Add(row);
         }
         // A replay's ledger starts with the ids of erased events. Count those events as dropped, not as duplicates.
@@ -84,14 +85,14 @@ sealed class DuplicateDetector
 
     /// <summary>
     /// An event with a known id is a duplicate if its content is the same. The content is not compared if the stored
-    /// row is gone, if a tombstone covers the event (a dead letter would keep erased data), or if the event was
-    /// imported (the other tool's id alone identifies it).
+    /// row is gone or repaired, if a tombstone covers the event (a dead letter would keep erased data), or if its id
+    /// alone identifies it.
     /// </summary>
     static bool IsDuplicate(EventRow row, ReadOnlySpan<byte> digest, ArraySegment<byte> value) =>
         row.IsErased
         || DigestsEqual(digest, row.Digest)
         || value.Array is null
-        || EventIdentity.IsOfSource(row.EventId)
+        || row.IsIdentifiedById
         || JsonComparison.AreEquivalent([.. value], [.. row.Value]);
 
     static bool DigestsEqual(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b) => a.SequenceEqual(b);
