@@ -80,6 +80,7 @@ static class CommandLine
         root.Subcommands.Add(IncidentCommands.Create());
         root.Subcommands.Add(AdviseCommand.Create());
         root.Subcommands.Add(ReplayCommands.Create());
+        root.Subcommands.Add(TransformCommands.Create());
         root.Subcommands.Add(TrafficRuleCommands.Create());
         root.Subcommands.Add(ErasureCommands.Create());
         root.Subcommands.Add(NameCommands.Create());

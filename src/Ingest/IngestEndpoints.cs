@@ -1,3 +1,4 @@
+using Pipeline.Ingest.Transforms;
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Gateway;
 using Pipeline.Analysis.Jobs;
@@ -79,6 +80,7 @@ static class IngestEndpoints
     {
         var (anyTenant, allTenants) = api.MapOperations(auth);
         anyTenant.MapJobMonitor();
+        anyTenant.MapTransforms();
         allTenants.MapJobReplays();
         allTenants.MapLag();
         allTenants.MapTopics();

@@ -1,3 +1,4 @@
+using Pipeline.Ingest.Transforms;
 using System.Reflection;
 using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.Extensions.Options;
@@ -89,6 +90,7 @@ static class IngestHost
         services.AddSingleton(AllFeatures.Catalog).AddFeatures(builder.Configuration);
         services.AddSingleton<IImportPublisher, ImportPublisher>();
         services.AddSingleton<IEventsTopic, EventsTopicEndOffsetReader>();
+        services.AddTransforms();
         services.AddHealth();
         services.AddStatus();
         services.AddAdvisor(IngestSnapshots.Describe);

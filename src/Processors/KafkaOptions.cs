@@ -1,3 +1,4 @@
+using Pipeline.Processors.Mapping;
 using System.ComponentModel.DataAnnotations;
 using Confluent.Kafka;
 using Pipeline.Hosting.Kafka;
@@ -40,6 +41,12 @@ sealed class KafkaOptions : IValidatableObject
 
     /// <summary>The topics to consume events from. Default: only <c>efficiency.events</c>.</summary>
     public List<TopicOptions> EventTopics { get; set; } = [];
+
+    /// <summary>
+    /// Topics of your own, which the analysis role maps to events. They go to the first event topic with trusted
+    /// headers. Default none.
+    /// </summary>
+    public List<MappedTopicOptions> MappedTopics { get; set; } = [];
 
     /// <summary>
     /// The topics of analysis jobs, which the analysis role consumes and the schedules role writes to. Default: only
@@ -166,6 +173,8 @@ sealed class KafkaOptions : IValidatableObject
 
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
+        foreach (var problem in MappedTopics.SelectMany(topic => topic.GetErrors(this)).Distinct())
+            yield return new ValidationResult(problem, [nameof(MappedTopics)]);
         if (Client.Count == 0)
             yield break;
         var consumer = CreateConsumerConfig(Roles.EventsPostgres);

@@ -1,3 +1,5 @@
+using Pipeline.Hosting.Privacy;
+using Pipeline.Processors.Mapping;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Pipeline.Analysis;
@@ -58,6 +60,7 @@ static class ProcessorsHost
         AuditOptions.Section,
         AdvisorOptions.Section,
         DiscoveryOptions.Section,
+        PrivacyOptions.Section,
     ];
 
     public static string Version =>
@@ -163,6 +166,7 @@ static class ProcessorsHost
         }
         if (roles.Contains(Roles.Analysis))
             services.AddAnalysisJobs(withRabbitMq);
+        services.AddTransforms(builder.Configuration, roles.Contains(Roles.Analysis));
         if (roles.Contains(Roles.ResultsPostgres))
             services.AddResultsPostgres();
         if (roles.Contains(Roles.Schedules))

@@ -33,9 +33,11 @@ sealed class EventMapper(string topic, string tenant, PrivacyRules privacy, Tomb
     public static ReadOnlyMemory<byte> Unframe(ReadOnlyMemory<byte> value) => value[(SchemaRegistryFrame.GetLength(value.Span) ?? 0)..];
 
     /// <summary>The time at which the record counts as received. Erasures depend on it, so it is never in the future.</summary>
-    public DateTime GetTime(long recordTimeMs) => UnixTime.FromUs(ReceivedMs(recordTimeMs) * 1000);
+    public static DateTime GetTime(long recordTimeMs, DateTimeOffset now) => UnixTime.FromUs(Limit(recordTimeMs, now.ToUnixTimeMilliseconds()) * 1000);
 
-    long ReceivedMs(long recordTimeMs) => recordTimeMs > 0 && recordTimeMs < _nowMs ? recordTimeMs : _nowMs;
+    static long Limit(long timeMs, long nowMs) => timeMs > 0 && timeMs < nowMs ? timeMs : nowMs;
+
+    long ReceivedMs(long recordTimeMs) => Limit(recordTimeMs, _nowMs);
 
     /// <summary>Adds all of the record's events, or none.</summary>
     /// <returns>Null unless the record must become a dead letter.</returns>

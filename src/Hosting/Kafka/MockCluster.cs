@@ -13,6 +13,12 @@ readonly record struct TimedOffset(long Offset, DateTime Timestamp);
 /// </summary>
 static class MockCluster
 {
+    /// <summary>
+    /// The limit of librdkafka's mock cluster (<c>max_size</c> in <c>rdkafka_mock.c</c>). The cluster also has a limit
+    /// of 100,000 record batches, but a batch takes at least 61 bytes, so the size limit is always reached first.
+    /// </summary>
+    public const long PartitionBytesMax = 5 * 1024 * 1024;
+
     const string ClusterIdPrefix = "mockCluster";
 
     static readonly TimeSpan ScanTimeout = TimeSpan.FromSeconds(30);

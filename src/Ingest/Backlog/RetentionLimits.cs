@@ -20,11 +20,7 @@ sealed record RetentionLimits(
 {
     public static readonly RetentionLimits None = new(null, null);
 
-    /// <summary>
-    /// The limit of librdkafka's mock cluster (<c>max_size</c> in <c>rdkafka_mock.c</c>). The cluster also has a limit
-    /// of 100,000 record batches, but a batch takes at least 61 bytes, so the size limit is always reached first.
-    /// </summary>
-    public static readonly RetentionLimits Embedded = new(5 * 1024 * 1024, null, InMemory: true);
+    public static readonly RetentionLimits Embedded = new(MockCluster.PartitionBytesMax, null, InMemory: true);
 
     /// <inheritdoc cref="TopicConfig.MaxBatchBytes"/>
     public long? MaxBatchBytes { get; init; }

@@ -1,3 +1,4 @@
+using Pipeline.Ingest.Transforms;
 using Pipeline.Hosting.Health;
 using Pipeline.Ingest.Health;
 using Pipeline.Operations.Discovery;
@@ -16,6 +17,7 @@ sealed class FindingsReader(
     DeliveryHealthReader deliveryHealth,
     InstanceStore store,
     EngineDirectory engines,
+    MappedLagReader mappedTopics,
     DependencyWatch monitor,
     TimeProvider clock
 )
@@ -59,7 +61,7 @@ sealed class FindingsReader(
             [.. processors.Select(i => i.Heartbeat.Name)],
             [.. processors.Select(i => i.Heartbeat.Address).OfType<string>()],
             [.. processors.Where(i => !i.IsLive).Select(i => i.Heartbeat.Address).OfType<string>()],
-            [.. InstanceFindings.Of(instances, monitor.Dependencies.Select(d => d.Name), engines.UsesRegistered)]
+            [.. InstanceFindings.Of(instances, monitor.Dependencies.Select(d => d.Name), engines.UsesRegistered), .. await mappedTopics.CheckAsync(instances, cancellationToken)]
         );
     }
 }

@@ -1,3 +1,4 @@
+using Pipeline.Ingest.Transforms;
 using Confluent.Kafka;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Pipeline.Hosting.Kafka;
@@ -8,7 +9,7 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Kafka;
 
-/// <summary>The lag in the topic that Ingest writes to, and in the other event topics.</summary>
+/// <summary>The lag in the topic that Ingest writes to, in the other event topics and in the mapped topics.</summary>
 /// <param name="At">The time of the measurement.</param>
 /// <param name="OtherTopics">A topic whose offsets Ingest can't read has no partitions.</param>
 sealed record TopicLags(
@@ -32,6 +33,7 @@ static class LagEndpoints
     static async Task<Results<JsonHttpResult<TopicLags>, Problem>> ReadAsync(
         TopicBacklog backlog,
         TopicDirectory directory,
+        MappedLagReader mappedTopics,
         StoredOffsetReader offsets,
         KafkaOptions kafka,
         SharedClient<IAdminClient> admin,
@@ -45,12 +47,26 @@ static class LagEndpoints
                 "broker_unavailable",
                 "Ingest has not received the topic's offsets from Kafka yet. Retry later."
             );
+        var mapped = ReadMappedAsync();
         var others = await Task.WhenAll(
             from topic in await directory.ListAsync(cancellationToken)
             where topic.Holds == TopicUse.Events && topic.Name != own.Topic
             select MeasureAsync(topic.Name)
         );
-        return TypedResults.Json(new TopicLags(own.Topic, own.At, own.Partitions, others), ApiJson.Options);
+        return TypedResults.Json(new TopicLags(own.Topic, own.At, own.Partitions, [.. others, .. await mapped]), ApiJson.Options);
+
+        async Task<List<SeenLogs>> ReadMappedAsync()
+        {
+            try
+            {
+                var topics = await mappedTopics.ReadAsync(null, cancellationToken).WaitAsync(2 * TopicDirectory.PostgresTimeout, clock, cancellationToken);
+                return topics.ConvertAll(t => new SeenLogs(t.Topic.Topic, clock.GetUtcNow(), t.Partitions));
+            }
+            catch (Exception e) when (e is TimeoutException || StoreErrors.TryLog(e))
+            {
+                return [];
+            }
+        }
 
         async Task<SeenLogs> MeasureAsync(string name)
         {

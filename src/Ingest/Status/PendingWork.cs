@@ -1,3 +1,4 @@
+using Pipeline.Ingest.Transforms;
 using Npgsql;
 using Pipeline.Features.Connectors;
 using Pipeline.Features.Statistics.Completeness;
@@ -15,6 +16,7 @@ sealed class PendingWork(
     StoredOffsetReader offsets,
     NpgsqlDataSource database,
     ConnectorStore connectors,
+    MappedLagReader mappedTopics,
     TimeProvider clock
 ) : IPendingWork
 {
@@ -34,27 +36,29 @@ sealed class PendingWork(
 
     public async Task<List<IncompleteReason>> FindAsync(CompletenessScope scope, CancellationToken cancellationToken)
     {
-        // Read connectors and queued batches before Kafka, so that the backlog includes everything they have published.
+        // Read these sources before the events topic, so that its backlog includes everything they have published.
         var rows = await connectors.ListAsync(scope.Tenant, cancellationToken);
-        var hasQueuedBatches = await database
+        var hasQueuedWork = await database
             .Command(HasQueuedBatchesSql, scope.Tenant)
             .SingleAsync<bool>(cancellationToken);
+        var mapped = await mappedTopics.ReadAsync(scope.Tenant, cancellationToken);
+        hasQueuedWork = hasQueuedWork || await mappedTopics.AreRecordsWaitingAsync(mapped, cancellationToken);
         var reading = await ReadSharedAsync().WaitAsync(cancellationToken);
 
         List<IncompleteReason> reasons = [];
         if (reading.Status.Consumers[0].State == "stopped")
             reasons.Add(IncompleteReason.PartitionStopped with { MayHideOldWork = true });
-        else if (reading.IsBacklogUnknown)
+        else if (reading.IsBacklogUnknown || mapped.Exists(topic => topic.Lag is null))
         {
             var wasBehindBeforeOutage =
                 reading.Status.Cause is "kafka_unavailable" or "topic_missing" or "postgres_unavailable"
                 && lastKnownBacklog.Unstored?.Oldest is not null;
             reasons.Add(IncompleteReason.BacklogUnknown with { MayHideOldWork = wasBehindBeforeOutage });
         }
-        if (hasQueuedBatches || await AreEventsWaitingAsync(reading, cancellationToken))
+        if (hasQueuedWork || await AreEventsWaitingAsync(reading, cancellationToken))
         {
             var mayHideOldWork =
-                hasQueuedBatches
+                hasQueuedWork
                 || !scope.SamplesBacklog
                 || await sampler.MayHoldOldWorkAsync(scope.Tenant, reading, cancellationToken);
             reasons.Add(IncompleteReason.EventsWaiting with { MayHideOldWork = mayHideOldWork });
@@ -85,7 +89,7 @@ sealed class PendingWork(
         lock (_lock)
             reading = _latestRead = _latestRead is { IsCompleted: false }
                 ? _latestRead
-                : Task.Run(() => reader.ReadAsync(CancellationToken.None), CancellationToken.None);
+                : Task.Run(() => reader.ReadEventTopicsAsync(CancellationToken.None), CancellationToken.None);
         return await reading;
     }
 

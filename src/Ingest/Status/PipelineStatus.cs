@@ -7,9 +7,9 @@ namespace Pipeline.Ingest.Status;
 /// <param name="State">stored, storing (events arrived in the last 10 seconds), behind or unknown.</param>
 /// <param name="Cause">
 /// The reason why events are not being stored or counted: postgres_unavailable, kafka_unavailable, topic_missing,
-/// open_transaction, or the state of events-postgres if it isn't running.
+/// open_transaction, mapping_waiting, or the state of events-postgres if it isn't running.
 /// </param>
-/// <param name="EventsBehind">Events that are in Kafka but not in PostgreSQL.</param>
+/// <param name="EventsBehind">Events that are in Kafka but not in PostgreSQL, and records that aren't mapped yet.</param>
 /// <param name="BehindSince">When the oldest unstored event reached Kafka.</param>
 /// <param name="OpenDeadLetters">The total for all tenants and consumers.</param>
 sealed record PipelineStatus(

@@ -53,16 +53,10 @@ sealed class StatusBuilder(
             : consumers[0].State != Running ? consumers[0].State
             : topic.IsBlockedByTransaction ? "open_transaction"
             : null;
-        var state = eventsBehind switch
-        {
-            null => Unknown,
-            0 => "stored",
-            _ => cause is null && now - (behindSince ?? now) <= MaxInFlightAge ? "storing" : "behind",
-        };
         var topics = Partitions.Select(p => p.Topic).Order(StringComparer.Ordinal).Prepend(eventsTopic).Distinct();
         return new PipelineStatus(
             now,
-            state,
+            GetState(eventsBehind, cause, now - behindSince),
             cause,
             eventsBehind,
             eventsBehind > 0 ? behindSince : null,
@@ -73,6 +67,15 @@ sealed class StatusBuilder(
             [.. Instances.Select(DescribeProcessor).OrderBy(p => p.Name, StringComparer.Ordinal)]
         );
     }
+
+    /// <param name="age">That of the oldest unstored event, if it is known.</param>
+    public static string GetState(long? eventsBehind, string? cause, TimeSpan? age) =>
+        eventsBehind switch
+        {
+            null => Unknown,
+            0 => "stored",
+            _ => cause is null && (age ?? TimeSpan.Zero) <= MaxInFlightAge ? "storing" : "behind",
+        };
 
     ConsumerStatus DescribeConsumer(string name)
     {

@@ -1,3 +1,4 @@
+using Pipeline.Ingest.Transforms;
 using Confluent.Kafka;
 using Npgsql;
 using Pipeline.Hosting.Health;
@@ -50,6 +51,7 @@ sealed class StatusReader(
     InstanceStore instances,
     StoredOffsetReader offsets,
     TopicBacklog backlog,
+    MappedLagReader mappedTopics,
     DependencyWatch monitor,
     KafkaOptions kafka,
     SharedClient<IAdminClient> admin,
@@ -65,6 +67,16 @@ sealed class StatusReader(
         KafkaTimeout = TimeSpan.FromSeconds(8);
 
     public async Task<StatusReading> ReadAsync(CancellationToken cancellationToken)
+    {
+        var mapped = TryReadAsync(Dependencies.Postgres, KafkaTimeout, token => mappedTopics.ReadAsync(null, token), cancellationToken);
+        // Mapped topics come first, so that no record slips between the measurements. An outage must not take twice as long.
+        await Task.WhenAny(mapped.WaitAsync(TimeSpan.FromSeconds(1), clock, cancellationToken));
+        var reading = await ReadEventTopicsAsync(cancellationToken);
+        return reading with { Status = MappedLag.AddTo(reading.Status, await mapped ?? []) };
+    }
+
+    /// <summary>Leaves out the mapped topics, each of which concerns only one tenant.</summary>
+    public async Task<StatusReading> ReadEventTopicsAsync(CancellationToken cancellationToken)
     {
         var now = clock.GetUtcNow();
         var topic = TryReadAsync(Dependencies.Kafka, KafkaTimeout, ReadTopicAsync, cancellationToken);

@@ -54,6 +54,7 @@ sealed record Heartbeat(string Name, string Version, DateTimeOffset StartedAt, I
 sealed record TopicUse(string Name, string Holds)
 {
     public const string Events = "events",
+        Mapped = "records to map",
         Jobs = "analysis jobs",
         Results = "analysis results";
 }

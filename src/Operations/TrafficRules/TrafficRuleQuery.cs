@@ -8,13 +8,13 @@ sealed class TrafficRuleQuery
 {
     const int TextMax = 512;
 
-    static readonly string[] Consumers = ["events-postgres", "events-influx", "analysis", "results-postgres"];
+    static readonly string[] Consumers = ["events-postgres", "events-influx", "analysis", "results-postgres", "mapping"];
 
     [FromQuery(Name = "kind"), Description("pause, drop, sample or redirect.")]
     public string? Kind { get; init; }
 
     [FromQuery(Name = "consumer")]
-    [Description("The consumer to pause: events-postgres, events-influx, analysis or results-postgres.")]
+    [Description("The consumer to pause: events-postgres, events-influx, analysis, results-postgres or mapping.")]
     public string? Consumer { get; init; }
 
     [FromQuery(Name = "topic"), Description("Pause only this topic.")]

@@ -8,7 +8,7 @@ using Pipeline.Hosting.Resilience;
 namespace Pipeline.Processors.AnalysisJobs;
 
 /// <summary>
-/// Produces to the analysis topics with acks=all. After a fatal producer error, waiting callers fail and must retry.
+/// Produces jobs, results and mapped events with acks=all. After a fatal error, waiting callers fail and must retry.
 /// </summary>
 sealed class TopicProducer : IDisposable
 {

@@ -22,6 +22,7 @@ static class DiffFormatter
         var differing = Count("only_live") + Count("only_replay") + Count("differing");
         string?[] sentences =
         [
+            .. diff["repair"] is { } repair ? Summarize(repair["closed_months"]!.AsArray(), repair) : [],
             $"{differing} of {Count("compared")} 15-minute buckets differ: {Count("differing")} in a metric, "
                 + $"{Count("only_live")} exist only in live, and {Count("only_replay")} only in the replay.",
             (long?)diff["differing_tasks"] is > 0 and var tasks ? $"Annotation tasks that differ: {tasks}." : null,
@@ -39,9 +40,30 @@ static class DiffFormatter
         return string.Join(' ', sentences.OfType<string>());
     }
 
+    static string?[] Summarize(JsonArray months, JsonNode repair) =>
+        [
+            $"Events that the repair changes: {repair["changed"]}. Events that it drops: {repair["dropped"]}.",
+            (long)repair["arrived_later"]! is > 0 and var later ? $"Events in its range that arrived later, and are not repaired: {later}." : null,
+            (long)repair["in_earlier_tasks"]! is > 0 and var earlier
+                ? $"Repaired events whose tasks began before the first recounted day, and keep their live states: {earlier}."
+                : null,
+            months.Count > 0
+                ? $"Closed months with repaired events, which may get adjustments: {string.Join(", ", months.Select(m => $"{m!["month"]} ({m["tenant"]})"))}."
+                : null,
+        ];
+
+    /// <summary>A dropped event has no field.</summary>
+    static IEnumerable<JsonNode?> ListRepaired(JsonNode diff, string list) =>
+        (diff["repair"]?[list]?.AsArray() ?? []).Select(row =>
+        {
+            var copy = row!.DeepClone();
+            copy["field"] ??= "(dropped)";
+            return copy;
+        });
+
     /// <summary>
-    /// Returns the changed metrics by tenant and by person. Falls back to the stored sums if the metrics can't be
-    /// computed (in a partial replay) or if no all-time value has changed.
+    /// Returns what a repair changes, and then the changed metrics by tenant and by person. Falls back to the stored sums
+    /// if the metrics can't be computed (in a partial replay) or if no all-time value has changed.
     /// </summary>
     public static IEnumerable<(List<JsonNode?> Rows, string[] Fields)> GetTables(JsonNode diff)
     {
@@ -61,6 +83,12 @@ static class DiffFormatter
                         ["metric", "tenant", "user_id", "project_id", "bucket", "event_type", "tool", "live", "replay"]
                     ),
                 ];
+        tables =
+        [
+            (ListRepaired(diff, "fields"), ["field", "tenant", "project_id", "new_project_id", "events"]),
+            (ListRepaired(diff, "examples"), ["field", "before", "after", "event_type", "timestamp", "event_id"]),
+            .. tables,
+        ];
         return tables.Where(t => t.Rows.Any()).Select(t => (t.Rows.Select(RoundValues).ToList(), t.Fields));
     }
 

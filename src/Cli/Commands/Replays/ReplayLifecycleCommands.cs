@@ -82,6 +82,8 @@ static class ReplayLifecycleCommands
             return CommandLine.Failure;
         var shouldWait = parsed.GetValue(WaitForPoints);
         var live = await RequestPromotionAsync(api, name, isForced, shouldWait, cancellationToken);
+        if ((string?)live["notice"] is { } notice)
+            Console.Error.WriteLine($"pipeline: {notice}");
         return Resource.Show(parsed, shouldWait ? await WaitForPointsAsync(api, live, cancellationToken) : live);
     }
 

@@ -34,13 +34,14 @@ sealed record DeadLetterOutcome(
 )
 {
     internal const string Produced = "produced",
+        Refused = "refused",
         Discarded = "discarded",
         Ready = "ready",
         WouldFail = "would_fail",
         Duplicate = "duplicate",
         Uncertain = "uncertain";
 
-    internal static DeadLetterOutcome Rejected(StoredDeadLetter source, string detail) => Of(source, "refused", detail);
+    internal static DeadLetterOutcome Rejected(StoredDeadLetter source, string detail) => Of(source, Refused, detail);
 
     internal static DeadLetterOutcome Of(StoredDeadLetter source, string outcome, string? detail = null) =>
         new(source.Consumer, source.Topic, source.TopicId, source.Partition, source.Offset, outcome, detail);

@@ -15,6 +15,13 @@ interface IRedriveProducer
     Task<IReadOnlyList<RedriveDelivery>?> ProduceAsync(IEnumerable<RedriveRecord> records);
 }
 
+/// <summary>Maps the dead letters of mapped topics again, and closes those that succeed. The host implements it.</summary>
+interface IMappedRedriver
+{
+    /// <returns>One outcome for each dead letter, in order.</returns>
+    Task<List<DeadLetterOutcome>> RedriveAsync(IReadOnlyList<StoredDeadLetter> deadLetters, bool isDryRun, CancellationToken cancellationToken);
+}
+
 /// <param name="Partition">Null if the key selects the partition.</param>
 sealed record RedriveRecord(byte[]? Key, byte[] Value, IReadOnlyList<DeadLetterHeader> Headers, int? Partition);
 

@@ -24,12 +24,15 @@ sealed class RedriveRecordBuilder(string topic, EventPatch? patch, bool allowPoi
         Topics.TraceHeaderName,
     ];
 
+    /// <param name="record">Null for the dead letter of a mapped topic, which its transform must turn into events.</param>
     /// <returns>Null on success, otherwise why the dead letter cannot be redriven.</returns>
     public string? TryBuild(StoredDeadLetter deadLetter, out RedriveRecord? record)
     {
         record = null;
         if (FindRejection(deadLetter) is { } rejection)
             return rejection;
+        if (deadLetter.Consumer == MappedDeadLetters.Consumer)
+            return null;
         var isTrusted = deadLetter.HeadersTrusted ?? deadLetter.Topic == topic;
         var header = isTrusted ? HeaderOf(deadLetter, Topics.IngestHeaderName) : null;
         IngestHeader? ingest = null;
@@ -78,6 +81,9 @@ sealed class RedriveRecordBuilder(string topic, EventPatch? patch, bool allowPoi
             _ when deadLetter.Unreadable is { } error => error,
             Analysis =>
                 "The analysis job has ended and cannot run again with the same id. Submit it with another request_id.",
+            MappedDeadLetters.Consumer => patch is not null ? "The record is from a mapped topic. Change its transform instead of using a patch."
+                : deadLetter is { ClosedAt: not null, Discarded: false } ? "The record is already mapped."
+                : null,
             not (EventsPostgres or EventsInflux) =>
                 $"Only events can be redriven, and {deadLetter.Consumer} does not consume events.",
             EventsInflux when patch is not null =>

@@ -11,7 +11,8 @@ sealed class Redriver(
     IRedriveProducer producer,
     TrafficRuleReader rules,
     EventConflicts conflicts,
-    PendingRedrives pending
+    PendingRedrives pending,
+    IMappedRedriver mapped
 )
 {
     /// <returns>
@@ -31,9 +32,12 @@ sealed class Redriver(
             return null;
         var sent = built.Where(b => b.Record is not null).Select(b => b.DeadLetter).Zip(deliveries);
         await pending.AddAsync(producer.Topic, [.. sent.Where(s => s.Second.Error is null)]);
+        var remapped = await RemapAsync(built, isDryRun: false, CancellationToken.None);
         var (outcomes, next) = (new List<DeadLetterOutcome>(), 0);
         foreach (var (deadLetter, _, rejection) in built)
-            if (rejection is not null)
+            if (remapped.TryGetValue(deadLetter.Position, out var outcome))
+                outcomes.Add(outcome);
+            else if (rejection is not null)
                 outcomes.Add(DeadLetterOutcome.Rejected(deadLetter, rejection));
             else if (next == deliveries.Count)
                 break;
@@ -57,14 +61,26 @@ sealed class Redriver(
             conflicts
         );
         var outcomes = new List<DeadLetterOutcome>();
-        foreach (var (deadLetter, record, rejection) in Build(deadLetters, patch, allowPoison))
+        var built = Build(deadLetters, patch, allowPoison);
+        var remapped = await RemapAsync(built, isDryRun: true, cancellationToken);
+        foreach (var (deadLetter, record, rejection) in built)
             outcomes.Add(
                 record is null
-                    ? DeadLetterOutcome.Rejected(deadLetter, rejection!)
+                    ? remapped.GetValueOrDefault(deadLetter.Position) ?? DeadLetterOutcome.Rejected(deadLetter, rejection!)
                     : await forecast.PredictAsync(deadLetter, record, cancellationToken)
             );
         return outcomes;
     }
+
+    /// <summary>Handles the dead letters that have neither a record nor a rejection, because they must be mapped first.</summary>
+    async Task<Dictionary<DeadLetterPosition, DeadLetterOutcome>> RemapAsync(
+        List<(StoredDeadLetter DeadLetter, RedriveRecord? Record, string? Rejection)> built,
+        bool isDryRun,
+        CancellationToken cancellationToken
+    ) =>
+        built.FindAll(b => b is { Record: null, Rejection: null }).ConvertAll(b => b.DeadLetter) is [_, ..] unmapped
+            ? unmapped.Select(d => d.Position).Zip(await mapped.RedriveAsync(unmapped, isDryRun, cancellationToken)).ToDictionary()
+            : [];
 
     List<(StoredDeadLetter DeadLetter, RedriveRecord? Record, string? Rejection)> Build(
         IReadOnlyList<StoredDeadLetter> deadLetters,

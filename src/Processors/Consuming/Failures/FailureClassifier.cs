@@ -1,3 +1,4 @@
+using Pipeline.Analysis.Transforms;
 using Confluent.Kafka;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Resilience;
@@ -46,6 +47,7 @@ static class FailureClassifier
             RecordsChangedException => new Failure(FailureKind.Fenced, Dependencies.Kafka),
             FencedException => new Failure(FailureKind.Fenced, Dependencies.Postgres),
             TopicUnavailableException or KafkaException => new Failure(FailureKind.Transient, Dependencies.Kafka),
+            TransformUnavailableException => new Failure(FailureKind.Transient),
             RabbitMqUnavailableException => new Failure(FailureKind.Transient, Dependencies.RabbitMq),
             InfluxUnavailableException => new Failure(FailureKind.Transient, Dependencies.Influx),
             InfluxRejectedException => new Failure(FailureKind.Invalid, Dependencies.Influx),
