@@ -472,6 +472,26 @@ CREATE TABLE control.managed_topics (
     PRIMARY KEY (topic)
 );
 
+-- How far each partition of a mapped topic is mapped.
+CREATE TABLE control.mapped_partitions (
+    next_offset bigint NOT NULL,
+    partition integer NOT NULL,
+    generation integer NOT NULL,
+    topic text COLLATE "C" NOT NULL,
+    topic_id text COLLATE "C" NOT NULL,
+    PRIMARY KEY (topic_id, partition)
+) WITH (fillfactor=50);
+
+-- The mapped topics, with their transforms and tenants.
+CREATE TABLE control.mapped_topics (
+    seen_at timestamp with time zone NOT NULL,
+    is_mapped boolean NOT NULL,
+    topic text COLLATE "C" NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    transform text NOT NULL,
+    PRIMARY KEY (topic)
+);
+
 -- The applied migrations, with their checksums.
 CREATE TABLE control.migrations (
     schema text NOT NULL,
@@ -730,6 +750,26 @@ CREATE TABLE control.redrives (
 CREATE INDEX redrives_consumer_topic_id_partition_offset_idx ON control.redrives (consumer, topic_id, partition, "offset");
 ALTER TABLE control.redrives REPLICA IDENTITY FULL;
 
+-- The events that a repair changes, until it is promoted.
+CREATE TABLE control.repair_changes (
+    "offset" bigint NOT NULL,
+    logged_at timestamp with time zone NOT NULL,
+    occurred_at timestamp with time zone NOT NULL,
+    received_at timestamp with time zone NOT NULL,
+    event_id uuid NOT NULL,
+    partition integer NOT NULL,
+    revision text COLLATE "C" NOT NULL,
+    topic_id text COLLATE "C" NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    user_id text COLLATE "C" NOT NULL,
+    project_id text COLLATE "C" NOT NULL,
+    task_id text COLLATE "C",
+    new_project_id text COLLATE "C",
+    fields text[] COLLATE "C",
+    value bytea,
+    PRIMARY KEY (revision, topic_id, partition, "offset")
+);
+
 -- A replay's range in each partition.
 CREATE TABLE control.replay_logs (
     revision text COLLATE "C" NOT NULL,
@@ -783,6 +823,16 @@ CREATE TABLE control.replays (
     places_to text[],
     topics text[],
     is_rolled_back boolean NOT NULL DEFAULT false,
+    repair_transform text,
+    repair_from timestamp with time zone,
+    repair_to timestamp with time zone,
+    repair_tenant text COLLATE "C",
+    repair_id uuid,
+    repair_ends jsonb,
+    repair_checked bigint NOT NULL DEFAULT 0,
+    repair_changed bigint NOT NULL DEFAULT 0,
+    repair_version text,
+    is_outdated boolean NOT NULL DEFAULT false,
     PRIMARY KEY (name),
     CHECK (rate_max > 0),
     CHECK (state = ANY (ARRAY['requested'::text, 'running'::text, 'live'::text, 'refused'::text, 'discarding'::text])),
@@ -1560,6 +1610,17 @@ CREATE TABLE rev_1.readings (
     field text COLLATE "C" NOT NULL,
     PRIMARY KEY (tenant, bucket, project_id, log_id, code, field)
 ) WITH (fillfactor=70);
+
+-- The range of each repair, and its end in each partition.
+CREATE TABLE rev_1.repairs (
+    end_offset bigint NOT NULL,
+    occurred_from timestamp with time zone NOT NULL,
+    occurred_to timestamp with time zone NOT NULL,
+    repair_id uuid NOT NULL,
+    partition integer NOT NULL,
+    topic_id text COLLATE "C" NOT NULL,
+    PRIMARY KEY (topic_id, partition, repair_id)
+);
 
 -- The highest total time reported for each object.
 CREATE TABLE rev_1.running_totals (

@@ -27,7 +27,8 @@ sealed record IngestHeader(
     /// <summary>Whether a transform made the event. Its id alone then identifies it, because the file can change.</summary>
     public bool IsMapped => BatchId is null && Position == MappedPosition;
 
-    public static IngestHeader ForMapped(long receivedAtMs, string tenant) => new(receivedAtMs, tenant, null, MappedPosition, null, null, null);
+    public static IngestHeader ForMapped(long receivedAtMs, string tenant) =>
+        new(receivedAtMs, tenant, null, MappedPosition, null, null, null);
 
     /// <summary>128 code points of up to two UTF-16 code units each.</summary>
     const int MaxTextLength = Events.EventLimits.KeyCharactersMax * 2;

@@ -1,4 +1,3 @@
-using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Analysis;
 using Pipeline.Features.Alerts;
 using Pipeline.Features.Connectors;
@@ -11,6 +10,7 @@ using Pipeline.Features.People;
 using Pipeline.Features.People.Team;
 using Pipeline.Features.Progress;
 using Pipeline.Features.Statistics;
+using Pipeline.Features.Transforms;
 using Pipeline.Operations;
 using Pipeline.Sinks;
 using Pipeline.Sinks.Postgres.Schema.Declarations;

@@ -1,4 +1,3 @@
-using Pipeline.Ingest.Transforms;
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Gateway;
 using Pipeline.Analysis.Jobs;
@@ -14,6 +13,7 @@ using Pipeline.Ingest.Health;
 using Pipeline.Ingest.Kafka;
 using Pipeline.Ingest.Limits;
 using Pipeline.Ingest.Status;
+using Pipeline.Ingest.Transforms;
 using Pipeline.Ingest.Web;
 using Pipeline.Operations;
 using Pipeline.Sinks.Postgres;

@@ -1,4 +1,3 @@
-using Pipeline.Ingest.Transforms;
 using System.Reflection;
 using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.Extensions.Options;
@@ -23,6 +22,7 @@ using Pipeline.Ingest.Kafka;
 using Pipeline.Ingest.Limits;
 using Pipeline.Ingest.Privacy;
 using Pipeline.Ingest.Status;
+using Pipeline.Ingest.Transforms;
 using Pipeline.Ingest.Web;
 using Pipeline.Operations;
 using Pipeline.Operations.Advisor;

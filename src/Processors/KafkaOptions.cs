@@ -1,9 +1,9 @@
-using Pipeline.Processors.Mapping;
 using System.ComponentModel.DataAnnotations;
 using Confluent.Kafka;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Processors.AnalysisJobs;
 using Pipeline.Processors.Consuming.Polling;
+using Pipeline.Processors.Mapping;
 
 namespace Pipeline.Processors;
 

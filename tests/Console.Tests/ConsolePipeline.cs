@@ -38,6 +38,7 @@ public sealed class ConsolePipeline : IAsyncDisposable
             ("Pipeline__Processors__Roles", "events-postgres,analysis,results-postgres,schedules"),
             ("Pipeline__Analysis__SchedulesFile", Path.Combine(Repository.Root, "src/Console/tests/schedules.yaml")),
             ("Pipeline__Advisor__AlertmanagerUrl", _alertmanager.Url),
+            ("Pipeline__Analysis__PythonAlgorithms", Repository.PathOf("examples/python/transforms")),
             ("Pipeline__Analysis__PythonFolder", Path.Combine(Repository.Root, "python"))
         );
         using var signingKey = RSA.Create(2048);

@@ -27,9 +27,10 @@ sealed class AlgorithmCatalogue(AlgorithmFiles folders)
         StringComparer.Ordinal
     );
     readonly Lock _sync = new();
-    volatile ImmutableSortedDictionary<string, FileAlgorithms> _files = ImmutableSortedDictionary.Create<string, FileAlgorithms>(
-        StringComparer.Ordinal
-    );
+    volatile ImmutableSortedDictionary<string, FileAlgorithms> _files = ImmutableSortedDictionary.Create<
+        string,
+        FileAlgorithms
+    >(StringComparer.Ordinal);
     volatile ImmutableDictionary<string, AlgorithmEntry> _entries = ImmutableDictionary<string, AlgorithmEntry>.Empty;
     volatile ImmutableList<AlgorithmFault> _faults = [];
     volatile ImmutableHashSet<string> _claimedNames = [];
@@ -99,7 +100,12 @@ sealed class AlgorithmCatalogue(AlgorithmFiles folders)
 
     public bool FileExists(string file) => folders.Exists(file);
 
-    public void RecordLoaded(string file, string digest, IReadOnlyList<AlgorithmDescription> algorithms, TransformFile? transform = null)
+    public void RecordLoaded(
+        string file,
+        string digest,
+        IReadOnlyList<AlgorithmDescription> algorithms,
+        TransformFile? transform = null
+    )
     {
         _timeoutCounts.TryRemove(file, out _);
         Update(files =>
@@ -107,7 +113,9 @@ sealed class AlgorithmCatalogue(AlgorithmFiles folders)
                 file,
                 new(
                     [.. algorithms.Select(a => new AlgorithmEntry(a, file, digest))],
-                    algorithms.Count == 0 && transform is null ? "the file defines no algorithm, and no function transform(record)" : null,
+                    algorithms.Count == 0 && transform is null
+                        ? "the file defines no algorithm, and no function transform(record)"
+                        : null,
                     [],
                     transform
                 )

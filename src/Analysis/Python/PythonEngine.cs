@@ -309,9 +309,14 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
         }
         if (error is null && reply is { Digest: { } digest, Algorithms: { } algorithms })
         {
-            var transform = reply.TransformTakesMeta is { } takesMeta ? new TransformFile(file, digest, takesMeta) : null;
+            var transform = reply.TransformTakesMeta is { } takesMeta
+                ? new TransformFile(file, digest, takesMeta)
+                : null;
             _catalogue.RecordLoaded(file, digest, algorithms, transform);
-            log.AlgorithmsLoaded(file, string.Join(", ", algorithms.Select(a => a.Name).Concat(transform is null ? [] : ["transform"])));
+            log.AlgorithmsLoaded(
+                file,
+                string.Join(", ", algorithms.Select(a => a.Name).Concat(transform is null ? [] : ["transform"]))
+            );
         }
         else if (error?.Code is not (PythonErrorCode.Cancelled or PythonErrorCode.Busy or PythonErrorCode.Unavailable))
         {

@@ -29,7 +29,9 @@ sealed class TransformRunner(PythonEngine python, PythonOptions options, TimePro
     public void EnsureReady()
     {
         if (python.State is { Status: not PythonStatus.Ready } state)
-            throw new TransformUnavailableException($"Transforms can't run, because Python is not ready: {state.Reason}");
+            throw new TransformUnavailableException(
+                $"Transforms can't run, because Python is not ready: {state.Reason}"
+            );
     }
 
     /// <returns>The version of the file that is loaded now.</returns>
@@ -125,7 +127,10 @@ sealed class TransformRunner(PythonEngine python, PythonOptions options, TimePro
         return record.Span is not [(byte)'{', ..] || record.Span.Contains((byte)0) || !Utf8.IsValid(record.Span)
                 ? NotAnObject
             : record.Length + input.Meta.Length + 2 > options.PythonArrayBytesMax
-                ? NotAnObject with { Message = "The record is larger than Pipeline:Analysis:PythonArrayBytesMax." }
+                ? NotAnObject with
+                {
+                    Message = "The record is larger than Pipeline:Analysis:PythonArrayBytesMax.",
+                }
             : null;
     }
 
@@ -157,7 +162,12 @@ sealed class TransformRunner(PythonEngine python, PythonOptions options, TimePro
         }
     }
 
-    void AddResults(List<TransformResult> results, IReadOnlyList<TransformInput> inputs, List<int> indexes, byte[] lines)
+    void AddResults(
+        List<TransformResult> results,
+        IReadOnlyList<TransformInput> inputs,
+        List<int> indexes,
+        byte[] lines
+    )
     {
         var next = 0;
         foreach (var range in lines.AsSpan().Split((byte)'\n'))

@@ -5,7 +5,10 @@ static class LagCommand
 {
     public static Command Create()
     {
-        var lag = new Command("lag", "Shows the offsets and the consumer lag of each partition of the event topics and mapped topics")
+        var lag = new Command(
+            "lag",
+            "Shows the offsets and the consumer lag of each partition of the event topics and mapped topics"
+        )
         {
             Options = { IngestApi.Url, Listing.Json },
         };

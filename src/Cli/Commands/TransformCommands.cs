@@ -7,7 +7,8 @@ static class TransformCommands
 
     static readonly Argument<string> Name = new("NAME") { Description = "The name of the Python file, without .py" };
 
-    static readonly Option<string> RecordFile = new("--file") { Description = "Map the JSON records of this file, of at most 8 MiB" },
+    static readonly Option<string> RecordFile =
+            new("--file") { Description = "Map the JSON records of this file, of at most 8 MiB" },
         Topic = new("--topic") { Description = "Map the latest records of this topic" },
         From = new("--from") { Description = "Repair stored events whose own time is this time or later" },
         To = new("--to") { Description = "Repair stored events whose own time is before this time" },
@@ -27,19 +28,36 @@ static class TransformCommands
             Arguments = { Name },
             Options = { RecordFile, Topic, Stored, From, To, EventId, Tenant, Limit, IngestApi.Url, Listing.Json },
         };
-        return new("transforms", "Tries the Python functions that map your own topics or repair stored events") { trial.WithApiAction(TryAsync) };
+        return new("transforms", "Tries the Python functions that map your own topics or repair stored events")
+        {
+            trial.WithApiAction(TryAsync),
+        };
     }
 
     static async Task<int> TryAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
     {
-        var (file, isStored) = (parsed.GetValue(RecordFile), parsed.GetValue(Stored) || parsed.ToQuery(From, To, EventId).Any(p => p.Value is not null));
-        if ((bool[])[file is not null, parsed.GetValue(Topic) is not null, isStored] is var sources && sources.Count(true) != 1)
-            throw new CommandFailedException("give one of --file, --topic and --stored. --from, --to and --event-id select stored events");
-        var query = parsed.ToQuery(Topic, From, To, EventId, Tenant, Limit).Append(new("stored", isStored ? "true" : null));
+        var (file, isStored) = (
+            parsed.GetValue(RecordFile),
+            parsed.GetValue(Stored) || parsed.ToQuery(From, To, EventId).Any(p => p.Value is not null)
+        );
+        if (
+            (bool[])[file is not null, parsed.GetValue(Topic) is not null, isStored] is var sources
+            && sources.Count(true) != 1
+        )
+            throw new CommandFailedException(
+                "give one of --file, --topic and --stored. --from, --to and --event-id select stored events"
+            );
+        var query = parsed
+            .ToQuery(Topic, From, To, EventId, Tenant, Limit)
+            .Append(new("stored", isStored ? "true" : null));
         var response = await api.PostAsync(
             $"api/v1/ops/transforms/{Uri.EscapeDataString(parsed.GetValue(Name)!)}/trial",
             query.Where(p => p.Value is not null),
-            new StringContent(file is null ? "" : await ReadAsync(file, cancellationToken), Encoding.UTF8, "application/x-ndjson"),
+            new StringContent(
+                file is null ? "" : await ReadAsync(file, cancellationToken),
+                Encoding.UTF8,
+                "application/x-ndjson"
+            ),
             cancellationToken
         );
         var records = response["records"]!.AsArray();
@@ -56,7 +74,11 @@ static class TransformCommands
         {
             if (new FileInfo(file).Length > FileBytesMax)
                 throw new CommandFailedException($"{file} is larger than 8 MiB. Try a part of it");
-            var text = await File.ReadAllTextAsync(file, new UTF8Encoding(false, throwOnInvalidBytes: true), cancellationToken);
+            var text = await File.ReadAllTextAsync(
+                file,
+                new UTF8Encoding(false, throwOnInvalidBytes: true),
+                cancellationToken
+            );
             return string.IsNullOrWhiteSpace(text) ? throw new CommandFailedException($"{file} has no records") : text;
         }
         catch (DecoderFallbackException)
@@ -71,7 +93,8 @@ static class TransformCommands
 
     static void Write(JsonNode response, JsonArray records)
     {
-        static void Line(string label, string text) => Console.WriteLine($"  {label,-8}{TerminalText.Escape(text.ReplaceLineEndings(" "))}");
+        static void Line(string label, string text) =>
+            Console.WriteLine($"  {label, -8}{TerminalText.Escape(text.ReplaceLineEndings(" "))}");
         foreach (var record in records)
         {
             var fields = string.Join(", ", record!["changed_fields"]!.AsArray().Select(f => (string?)f));
@@ -80,7 +103,10 @@ static class TransformCommands
             foreach (var result in record["events"]!.AsArray())
                 Line("result", (string)result!);
             if (record["error"] is { } error)
-                Line("error", $"{error["type"]}{(error["line"] is { } line ? $" at line {line}" : "")}: {error["message"]}");
+                Line(
+                    "error",
+                    $"{error["type"]}{(error["line"] is { } line ? $" at line {line}" : "")}: {error["message"]}"
+                );
         }
         if ((string?)response["output"] is { } output)
         {
@@ -88,8 +114,13 @@ static class TransformCommands
             foreach (var line in output.TrimEnd().Split('\n'))
                 Console.WriteLine($"  {TerminalText.Escape(line)}");
         }
-        var counts = records.CountBy(r => Describe(r!)).Select(c => $"{c.Value} {c.Key}").DefaultIfEmpty("No records were found");
-        Console.WriteLine($"{string.Join(", ", counts)}.{((bool)response["is_truncated"]! ? " Further records were not tried." : "")} Nothing was stored.");
+        var counts = records
+            .CountBy(r => Describe(r!))
+            .Select(c => $"{c.Value} {c.Key}")
+            .DefaultIfEmpty("No records were found");
+        Console.WriteLine(
+            $"{string.Join(", ", counts)}.{((bool)response["is_truncated"]! ? " Further records were not tried." : "")} Nothing was stored."
+        );
     }
 
     static string Describe(JsonNode record) => ((string)record["outcome"]!).Replace('_', ' ');

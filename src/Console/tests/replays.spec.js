@@ -138,3 +138,33 @@ test('a slow partial replay shows its progress, is never offered for promotion, 
   await open(page, adminKey, `replays?replay=${name}`);
   await expect(page.getByText('No replay has this name')).toBeVisible();
 });
+
+test('an operator repairs events, sees what changes, and is told that the originals will be gone', async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  const event = { event_type: 'custom', timestamp: '2026-03-02T10:00:00Z', user_id: 'ada', project_id: MARKUP };
+  await api(key, 'POST', 'events/batch', { events: [{ ...event, data: { name: 'frame_loaded', ms: 0.75 } }] });
+  const rows = async () =>
+    JSON.stringify(await api(key, 'GET', 'stats/events/rows?name=frame_loaded&from=2026-03-02&to=2026-03-03'));
+  await expect.poll(rows).toContain('0.75');
+
+  await open(page, adminKey, 'replays');
+  await page.getByRole('button', { name: 'Start a replay' }).click();
+  await page.getByText('Repair stored events').click();
+  await page.getByLabel('Transform').fill('seconds_to_ms');
+  await page.getByLabel('Events since').fill('2026-03-02T00:00:00Z');
+  await page.getByLabel('Events before').fill('2026-03-03T00:00:00Z');
+  await page.getByLabel('Only this tenant').fill(tenant);
+  await confirm(page, 'Start');
+  await expect(answer(page)).toHaveText('Caught up');
+
+  await expect
+    .poll(() => readTable(page, 'Repaired fields'))
+    .toMatchObject([{ Field: 'data.ms', Tenant: tenant, Project: MARKUP, Events: '1' }]);
+  expect(await readTable(page, 'Examples')).toMatchObject([{ Before: '0.75', After: '750.0' }]);
+  await expectAccessible(page);
+  await page.screenshot({ path: '/tmp/repair.png', fullPage: true });
+  await page.getByRole('button', { name: 'Promote', exact: true }).click();
+  await expect(page.getByRole('dialog')).toContainText('The original events are gone after 7 days.');
+  await confirmUntilDone(page, 'Promote');
+  await expect.poll(rows).toContain('750');
+});

@@ -1,7 +1,7 @@
-using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Features.Pay.Rates;
 using Pipeline.Features.Pay.Statements;
 using Pipeline.Features.People.Team;
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Features.Pay;

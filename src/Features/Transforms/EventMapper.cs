@@ -30,10 +30,12 @@ sealed class EventMapper(string topic, string tenant, PrivacyRules privacy, Tomb
     ParsedEvent _parsed;
 
     /// <summary>Removes the frame of a schema registry.</summary>
-    public static ReadOnlyMemory<byte> Unframe(ReadOnlyMemory<byte> value) => value[(SchemaRegistryFrame.GetLength(value.Span) ?? 0)..];
+    public static ReadOnlyMemory<byte> Unframe(ReadOnlyMemory<byte> value) =>
+        value[(SchemaRegistryFrame.GetLength(value.Span) ?? 0)..];
 
     /// <summary>The time at which the record counts as received. Erasures depend on it, so it is never in the future.</summary>
-    public static DateTime GetTime(long recordTimeMs, DateTimeOffset now) => UnixTime.FromUs(Limit(recordTimeMs, now.ToUnixTimeMilliseconds()) * 1000);
+    public static DateTime GetTime(long recordTimeMs, DateTimeOffset now) =>
+        UnixTime.FromUs(Limit(recordTimeMs, now.ToUnixTimeMilliseconds()) * 1000);
 
     static long Limit(long timeMs, long nowMs) => timeMs > 0 && timeMs < nowMs ? timeMs : nowMs;
 
@@ -44,7 +46,12 @@ sealed class EventMapper(string topic, string tenant, PrivacyRules privacy, Tomb
     public MappingFailure? Map(in MappedRecord record, TransformResult result, List<MappedEvent> events)
     {
         if (result.Error is { } error)
-            return new(new(error.Type == TransformError.InvalidRecord ? FaultReason.MalformedJson : FaultReason.TransformFailed), error);
+            return new(
+                new(
+                    error.Type == TransformError.InvalidRecord ? FaultReason.MalformedJson : FaultReason.TransformFailed
+                ),
+                error
+            );
         var (count, index) = (events.Count, 0);
         var text = result.Events.Span;
         foreach (var range in text.Split((byte)'\t'))
@@ -64,12 +71,16 @@ sealed class EventMapper(string topic, string tenant, PrivacyRules privacy, Tomb
     {
         var reader = new Utf8JsonReader(text[IdField.Length..], isFinalBlock: false, default);
         reader.Read();
-        var own = reader.TokenType is JsonTokenType.String or JsonTokenType.Number ? reader.ValueSpan.Trim(" "u8) : default;
+        var own = reader.TokenType is JsonTokenType.String or JsonTokenType.Number
+            ? reader.ValueSpan.Trim(" "u8)
+            : default;
         if (own.IsEmpty && reader.TokenType is not (JsonTokenType.Null or JsonTokenType.String))
             return [.. text];
         var id =
             own.IsEmpty ? EventIdentity.FromMappedRecord(record.TopicId, record.Partition, record.Offset, index)
-            : reader.TokenType == JsonTokenType.String && Guid.TryParse(own.StartsWith("urn:uuid:"u8) ? own[9..] : own, out var uuid) ? uuid
+            : reader.TokenType == JsonTokenType.String
+            && Guid.TryParse(own.StartsWith("urn:uuid:"u8) ? own[9..] : own, out var uuid)
+                ? uuid
             : EventIdentity.FromMappedText(topic, own);
         Span<byte> digits = stackalloc byte[36];
         id.TryFormat(digits, out _);
@@ -119,7 +130,8 @@ sealed class EventMapper(string topic, string tenant, PrivacyRules privacy, Tomb
                 !privacy.IsEnabled && !isEncrypted ? $"{error}"
                 : error.Type == TransformError.InvalidEvent ? $"{error.Type}: {fault.Detail}"
                 : error.Summary,
-            Fingerprint = $"{fault.Code}:{fault.Field ?? error.Summary.Replace(" at line ", ":", StringComparison.Ordinal)}",
+            Fingerprint =
+                $"{fault.Code}:{fault.Field ?? error.Summary.Replace(" at line ", ":", StringComparison.Ordinal)}",
             Key = privacy.IsEnabled ? null : content.Key,
             Value = privacy.IsEnabled ? null : content.Value,
             Headers = privacy.IsEnabled ? [] : content.Headers,

@@ -29,7 +29,10 @@ sealed class EventRepairer(PrivacyRules privacy)
             return null;
         // The comparison is with what Pipeline reads, so "5000" instead of 5000 is no change.
         var fields = ChangedFields.Find(input.Record, parsed.Rewritten ?? value);
-        if (fields.Find(field => !Changeable.Contains(field) && !field.StartsWith("data.", StringComparison.Ordinal)) is { } other)
+        if (
+            fields.Find(field => !Changeable.Contains(field) && !field.StartsWith("data.", StringComparison.Ordinal)) is
+            { } other
+        )
             error = Invalid(
                 $"A repair can change only data, project_id, task_id and tool, but {(EventFields.Own.Any(f => f.Name == other) ? other : "another field")} has changed."
             );
@@ -37,9 +40,10 @@ sealed class EventRepairer(PrivacyRules privacy)
             error = Invalid("The event has the tool of its batch, which a repair can change but not remove.");
         else if (fields.Count > 0 && privacy.IsEnabled)
         {
-            var redactor = privacy.Pseudonyms.ForLookup(row.Tenant, row.UserId) == row.UserId
-                ? privacy.CreateRedactor(row.Tenant, keepsPseudonyms: true)
-                : privacy.CreateRedactorWithoutPseudonyms(row.Tenant);
+            var redactor =
+                privacy.Pseudonyms.ForLookup(row.Tenant, row.UserId) == row.UserId
+                    ? privacy.CreateRedactor(row.Tenant, keepsPseudonyms: true)
+                    : privacy.CreateRedactorWithoutPseudonyms(row.Tenant);
             if ((error = Validate(value = redactor.Write(value), ref parsed)) is null)
                 fields = ChangedFields.Find(input.Record, parsed.Rewritten ?? value);
         }

@@ -46,7 +46,11 @@ sealed class MappingStore(NpgsqlDataSource database)
             .ToListAsync<MappedTopic>(cancellationToken);
 
     /// <summary>Records this process's topics, and ends the others that no process has recorded for some time.</summary>
-    public Task RegisterAsync(IReadOnlyList<MappedTopic> topics, TimeSpan endedAfter, CancellationToken cancellationToken) =>
+    public Task RegisterAsync(
+        IReadOnlyList<MappedTopic> topics,
+        TimeSpan endedAfter,
+        CancellationToken cancellationToken
+    ) =>
         database
             .Command(
                 Register,
@@ -59,24 +63,53 @@ sealed class MappingStore(NpgsqlDataSource database)
 
     /// <param name="topicId">Kafka's id.</param>
     /// <returns>The position of each partition that has ever had an owner.</returns>
-    public async Task<Dictionary<int, (string GenerationId, long Next)>> ReadAsync(string topicId, CancellationToken cancellationToken) =>
+    public async Task<Dictionary<int, (string GenerationId, long Next)>> ReadAsync(
+        string topicId,
+        CancellationToken cancellationToken
+    ) =>
         (
             await database
-                .Command("SELECT partition, generation, next_offset FROM control.mapped_partitions WHERE topic_id = $1", topicId)
+                .Command(
+                    "SELECT partition, generation, next_offset FROM control.mapped_partitions WHERE topic_id = $1",
+                    topicId
+                )
                 .ToListAsync<(int Partition, int Generation, long Next)>(cancellationToken)
         ).ToDictionary(p => p.Partition, p => (p.Generation == 0 ? topicId : $"{topicId}~{p.Generation}", p.Next));
 
     /// <param name="reportsRecreation">Whether an earlier topic with this name opens an incident.</param>
-    public Task BeginAsync(ConsumerPartition partition, long start, bool reportsRecreation, CancellationToken cancellationToken) =>
+    public Task BeginAsync(
+        ConsumerPartition partition,
+        long start,
+        bool reportsRecreation,
+        CancellationToken cancellationToken
+    ) =>
         database
-            .Command(Begin, partition.Topic, KafkaId(partition), partition.Partition, Generation(partition), start, reportsRecreation)
+            .Command(
+                Begin,
+                partition.Topic,
+                KafkaId(partition),
+                partition.Partition,
+                Generation(partition),
+                start,
+                reportsRecreation
+            )
             .RunAsync(cancellationToken);
 
     /// <summary>Moves past records that Kafka deleted before they were mapped, and opens an incident.</summary>
-    public Task SkipExpiredAsync(ConsumerPartition partition, long from, long to, CancellationToken cancellationToken) =>
-        database.Command(Skip, KafkaId(partition), partition.Partition, Generation(partition), from, to).RunAsync(cancellationToken);
+    public Task SkipExpiredAsync(
+        ConsumerPartition partition,
+        long from,
+        long to,
+        CancellationToken cancellationToken
+    ) =>
+        database
+            .Command(Skip, KafkaId(partition), partition.Partition, Generation(partition), from, to)
+            .RunAsync(cancellationToken);
 
-    public Task AdvanceAsync(IReadOnlyList<(ConsumerPartition Partition, long Next)> positions, CancellationToken cancellationToken) =>
+    public Task AdvanceAsync(
+        IReadOnlyList<(ConsumerPartition Partition, long Next)> positions,
+        CancellationToken cancellationToken
+    ) =>
         database
             .Command(
                 Advance,

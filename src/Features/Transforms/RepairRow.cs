@@ -62,7 +62,9 @@ sealed record RepairRow(
             + (HasBatchTool ? $",\"tool\":{JsonSerializer.Serialize(Tool)}" : "");
         // They come last, so that they replace fields that are null.
         return new(
-            added.Length == 0 ? text : [.. text.AsSpan(..text.LastIndexOf((byte)'}')), .. Encoding.UTF8.GetBytes(added), (byte)'}'],
+            added.Length == 0
+                ? text
+                : [.. text.AsSpan(..text.LastIndexOf((byte)'}')), .. Encoding.UTF8.GetBytes(added), (byte)'}'],
             meta
         );
     }

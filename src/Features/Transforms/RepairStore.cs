@@ -57,7 +57,9 @@ sealed class RepairStore(NpgsqlDataSource database, Replay replay)
         var delete = session.Command("DELETE FROM control.repair_changes WHERE revision = $1", replay.Revision);
         delete.CommandTimeout = 0;
         await delete.RunAsync(cancellationToken);
-        var partitions = await session.Command(Partitions, replay.Revision, _id).ToListAsync<StoredPartition>(cancellationToken);
+        var partitions = await session
+            .Command(Partitions, replay.Revision, _id)
+            .ToListAsync<StoredPartition>(cancellationToken);
         await transaction.CommitAsync(cancellationToken);
         return partitions;
     }
@@ -69,10 +71,24 @@ sealed class RepairStore(NpgsqlDataSource database, Replay replay)
             .FirstOrDefaultAsync<long?>(cancellationToken);
 
     /// <returns>The next rows that the repair covers, and the offset to continue at.</returns>
-    public async Task<(List<RepairRow> Rows, long Next)> ReadAsync(StoredPartition partition, long from, CancellationToken cancellationToken)
+    public async Task<(List<RepairRow> Rows, long Next)> ReadAsync(
+        StoredPartition partition,
+        long from,
+        CancellationToken cancellationToken
+    )
     {
         var (repair, to) = (replay.Repair!, Math.Min(partition.NextOffset, from + PageOffsets));
-        await using var select = database.Command(Page, repair.From, repair.To, repair.Tenant, partition.TopicId, partition.Partition, from, to, PageRows);
+        await using var select = database.Command(
+            Page,
+            repair.From,
+            repair.To,
+            repair.Tenant,
+            partition.TopicId,
+            partition.Partition,
+            from,
+            to,
+            PageRows
+        );
         await using var reader = await select.ExecuteReaderAsync(cancellationToken);
         var (rows, bytes) = (new List<RepairRow>(), 0);
         while (await reader.ReadAsync(cancellationToken))
@@ -99,10 +115,22 @@ sealed class RepairStore(NpgsqlDataSource database, Replay replay)
             $"UPDATE control.replays SET repair_checked = repair_checked + $3, repair_changed = repair_changed + $4 WHERE {IsCurrent}";
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
-        if (await session.Command($"{Tombstones.ReadVersion} FOR SHARE").SingleAsync<long>(cancellationToken) != erasureVersion)
+        if (
+            await session.Command($"{Tombstones.ReadVersion} FOR SHARE").SingleAsync<long>(cancellationToken)
+            != erasureVersion
+        )
             return false;
-        await new RowBuffer().CopyAsync(session, Changes, changes, (buffer, change) => Write(buffer, partition, change), cancellationToken);
-        if (await session.Command(Count, replay.Revision, _id, checkedCount, changes.Count).RunAsync(cancellationToken) == 0)
+        await new RowBuffer().CopyAsync(
+            session,
+            Changes,
+            changes,
+            (buffer, change) => Write(buffer, partition, change),
+            cancellationToken
+        );
+        if (
+            await session.Command(Count, replay.Revision, _id, checkedCount, changes.Count).RunAsync(cancellationToken)
+            == 0
+        )
             throw new ReplayRejectedException("The repair was discarded.");
         await transaction.CommitAsync(cancellationToken);
         return true;
@@ -116,7 +144,18 @@ sealed class RepairStore(NpgsqlDataSource database, Replay replay)
             buffer.WriteTimestamp(time.ToUnixUs());
         buffer.WriteUuid(row.EventId);
         buffer.WriteInt(partition.Partition);
-        foreach (var text in (ReadOnlySpan<string?>)[replay.Revision, partition.TopicId, row.Tenant, row.UserId, row.ProjectId, row.TaskId, change.NewProjectId])
+        foreach (
+            var text in (ReadOnlySpan<string?>)
+                [
+                    replay.Revision,
+                    partition.TopicId,
+                    row.Tenant,
+                    row.UserId,
+                    row.ProjectId,
+                    row.TaskId,
+                    change.NewProjectId,
+                ]
+        )
             buffer.WriteText(text);
         buffer.WriteArray(change.Fields);
         buffer.WriteBytesOrNull(change.Value);
@@ -125,11 +164,21 @@ sealed class RepairStore(NpgsqlDataSource database, Replay replay)
     /// <summary>Lets the replay start.</summary>
     public Task FinishAsync(string version, CancellationToken cancellationToken) =>
         database
-            .Command($"UPDATE control.replays SET repair_version = $3, error = NULL WHERE {IsCurrent}", replay.Revision, _id, version)
+            .Command(
+                $"UPDATE control.replays SET repair_version = $3, error = NULL WHERE {IsCurrent}",
+                replay.Revision,
+                _id,
+                version
+            )
             .RunAsync(cancellationToken);
 
     public Task RejectAsync(string reason, CancellationToken cancellationToken) =>
         database
-            .Command($"UPDATE control.replays SET state = 'refused', error = $3 WHERE {IsCurrent}", replay.Revision, _id, reason)
+            .Command(
+                $"UPDATE control.replays SET state = 'refused', error = $3 WHERE {IsCurrent}",
+                replay.Revision,
+                _id,
+                reason
+            )
             .RunAsync(cancellationToken);
 }

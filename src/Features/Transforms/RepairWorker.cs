@@ -34,9 +34,11 @@ sealed class RepairWorker(
 
     protected override string FailureMessage => "Recording a repair failed. It starts again from its first event.";
 
-    protected override Task PrepareAsync(CancellationToken cancellationToken) => runner.Ready.WaitAsync(cancellationToken);
+    protected override Task PrepareAsync(CancellationToken cancellationToken) =>
+        runner.Ready.WaitAsync(cancellationToken);
 
-    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) => poller.WaitAsync(AnyRequested, cancellationToken);
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        poller.WaitAsync(AnyRequested, cancellationToken);
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
@@ -74,7 +76,10 @@ sealed class RepairWorker(
         catch (TransformUnavailableException e)
         {
             // A restart of Python or Ingest is over sooner, and must not end a command that waits.
-            if (Clock.GetUtcNow().UtcDateTime - replay.RequestedAt > TimeSpan.FromSeconds(15) && _lastError == e.Message)
+            if (
+                Clock.GetUtcNow().UtcDateTime - replay.RequestedAt > TimeSpan.FromSeconds(15)
+                && _lastError == e.Message
+            )
                 await _replays.SetErrorAsync(replay.Revision, e.Message, cancellationToken);
             _lastError = e.Message;
         }
@@ -95,7 +100,12 @@ sealed class RepairWorker(
         }
     }
 
-    async Task RecordAsync(RepairStore store, TransformFile transform, StoredPartition partition, CancellationToken cancellationToken)
+    async Task RecordAsync(
+        RepairStore store,
+        TransformFile transform,
+        StoredPartition partition,
+        CancellationToken cancellationToken
+    )
     {
         for (var from = partition.FirstOffset; from < partition.NextOffset; )
         {
@@ -114,7 +124,12 @@ sealed class RepairWorker(
     }
 
     /// <exception cref="ReplayRejectedException">No erasure covers its message, so that quotes nothing of the event.</exception>
-    List<EventChange> Compare(TransformFile transform, List<RepairRow> rows, List<TransformInput> inputs, List<TransformResult> results)
+    List<EventChange> Compare(
+        TransformFile transform,
+        List<RepairRow> rows,
+        List<TransformInput> inputs,
+        List<TransformResult> results
+    )
     {
         var (repairer, changes) = (new EventRepairer(privacy), new List<EventChange>());
         foreach (var (i, result) in results.Index())

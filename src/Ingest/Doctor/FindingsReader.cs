@@ -1,6 +1,6 @@
-using Pipeline.Ingest.Transforms;
 using Pipeline.Hosting.Health;
 using Pipeline.Ingest.Health;
+using Pipeline.Ingest.Transforms;
 using Pipeline.Operations.Discovery;
 using Pipeline.Operations.Doctor;
 using Pipeline.Operations.Instances;
@@ -61,7 +61,10 @@ sealed class FindingsReader(
             [.. processors.Select(i => i.Heartbeat.Name)],
             [.. processors.Select(i => i.Heartbeat.Address).OfType<string>()],
             [.. processors.Where(i => !i.IsLive).Select(i => i.Heartbeat.Address).OfType<string>()],
-            [.. InstanceFindings.Of(instances, monitor.Dependencies.Select(d => d.Name), engines.UsesRegistered), .. await mappedTopics.CheckAsync(instances, cancellationToken)]
+            [
+                .. InstanceFindings.Of(instances, monitor.Dependencies.Select(d => d.Name), engines.UsesRegistered),
+                .. await mappedTopics.CheckAsync(instances, cancellationToken),
+            ]
         );
     }
 }

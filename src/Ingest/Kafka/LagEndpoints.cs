@@ -1,8 +1,8 @@
-using Pipeline.Ingest.Transforms;
 using Confluent.Kafka;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Backlog;
+using Pipeline.Ingest.Transforms;
 using Pipeline.Operations.Instances;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
@@ -53,13 +53,18 @@ static class LagEndpoints
             where topic.Holds == TopicUse.Events && topic.Name != own.Topic
             select MeasureAsync(topic.Name)
         );
-        return TypedResults.Json(new TopicLags(own.Topic, own.At, own.Partitions, [.. others, .. await mapped]), ApiJson.Options);
+        return TypedResults.Json(
+            new TopicLags(own.Topic, own.At, own.Partitions, [.. others, .. await mapped]),
+            ApiJson.Options
+        );
 
         async Task<List<SeenLogs>> ReadMappedAsync()
         {
             try
             {
-                var topics = await mappedTopics.ReadAsync(null, cancellationToken).WaitAsync(2 * TopicDirectory.PostgresTimeout, clock, cancellationToken);
+                var topics = await mappedTopics
+                    .ReadAsync(null, cancellationToken)
+                    .WaitAsync(2 * TopicDirectory.PostgresTimeout, clock, cancellationToken);
                 return topics.ConvertAll(t => new SeenLogs(t.Topic.Topic, clock.GetUtcNow(), t.Partitions));
             }
             catch (Exception e) when (e is TimeoutException || StoreErrors.TryLog(e))

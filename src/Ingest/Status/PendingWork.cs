@@ -1,8 +1,8 @@
-using Pipeline.Ingest.Transforms;
 using Npgsql;
 using Pipeline.Features.Connectors;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Ingest.Backlog;
+using Pipeline.Ingest.Transforms;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
 

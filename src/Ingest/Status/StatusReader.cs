@@ -1,9 +1,9 @@
-using Pipeline.Ingest.Transforms;
 using Confluent.Kafka;
 using Npgsql;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Backlog;
+using Pipeline.Ingest.Transforms;
 using Pipeline.Operations.DeadLetters;
 using Pipeline.Operations.Instances;
 using Pipeline.Sinks.Offsets;
@@ -68,7 +68,12 @@ sealed class StatusReader(
 
     public async Task<StatusReading> ReadAsync(CancellationToken cancellationToken)
     {
-        var mapped = TryReadAsync(Dependencies.Postgres, KafkaTimeout, token => mappedTopics.ReadAsync(null, token), cancellationToken);
+        var mapped = TryReadAsync(
+            Dependencies.Postgres,
+            KafkaTimeout,
+            token => mappedTopics.ReadAsync(null, token),
+            cancellationToken
+        );
         // Mapped topics come first, so that no record slips between the measurements. An outage must not take twice as long.
         await Task.WhenAny(mapped.WaitAsync(TimeSpan.FromSeconds(1), clock, cancellationToken));
         var reading = await ReadEventTopicsAsync(cancellationToken);

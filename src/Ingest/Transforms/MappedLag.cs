@@ -8,7 +8,13 @@ namespace Pipeline.Ingest.Transforms;
 /// <summary>How far a mapped topic is mapped.</summary>
 /// <param name="Partitions">Empty if the topic can't be read. <paramref name="Error"/> then says why.</param>
 /// <param name="Oldest">The time of the oldest record that isn't mapped yet.</param>
-sealed record MappedLag(MappedTopic Topic, string TopicId, IReadOnlyList<SeenLog> Partitions, DateTimeOffset? Oldest, string? Error = null)
+sealed record MappedLag(
+    MappedTopic Topic,
+    string TopicId,
+    IReadOnlyList<SeenLog> Partitions,
+    DateTimeOffset? Oldest,
+    string? Error = null
+)
 {
     public long? Lag => Error is null ? Partitions.Sum(p => p.Lag) : null;
 

@@ -5,6 +5,7 @@ using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Operations.Doctor;
 using Pipeline.Operations.Instances;
+using Pipeline.Sinks.DeadLetters;
 
 namespace Pipeline.Ingest.Transforms;
 
@@ -43,8 +44,15 @@ sealed class MappedLagReader(
                 throw new KafkaException(ErrorCode.LeaderNotAvailable);
             var positions = await store.ReadAsync(id, cancellationToken);
             var partitions = SeenLog.Of(ranges, positions.ToDictionary(p => p.Key, p => p.Value.Next));
-            var unread = partitions.Where(p => p.Lag > 0 && p.Start < p.End).ToDictionary(p => p.Partition, p => Math.Max(p.Start, p.Stored ?? 0));
-            return new(mapped, id, partitions, unread.Count == 0 ? null : await topic.GetOldestTimestampAsync(unread, clock.GetUtcNow()));
+            var unread = partitions
+                .Where(p => p.Lag > 0 && p.Start < p.End)
+                .ToDictionary(p => p.Partition, p => Math.Max(p.Start, p.Stored ?? 0));
+            return new(
+                mapped,
+                id,
+                partitions,
+                unread.Count == 0 ? null : await topic.GetOldestTimestampAsync(unread, clock.GetUtcNow())
+            );
         }
         catch (Exception e) when (e is KafkaException or TimeoutException or ObjectDisposedException)
         {
@@ -80,7 +88,7 @@ sealed class MappedLagReader(
                         $"the mapped topic {topic.Topic} cannot be read: {error}",
                         "create the topic, let Ingest and the processors read it, or correct Pipeline:Kafka:MappedTopics",
                         Cause.ConsumerFailing,
-                        topic.Topic
+                        MappedDeadLetters.Consumer
                     )
                 );
             else if (!instances.Exists(i => i.IsLive && i.Heartbeat.Topics.Contains(new(topic.Topic, TopicUse.Mapped))))
@@ -90,7 +98,7 @@ sealed class MappedLagReader(
                         $"no running processor maps the topic {topic.Topic}",
                         "start a processor that has the role analysis and this topic in Pipeline:Kafka:MappedTopics; to stop mapping it, run that role without the topic for a minute",
                         Cause.ConsumerFailing,
-                        topic.Topic
+                        MappedDeadLetters.Consumer
                     )
                 );
         return findings;

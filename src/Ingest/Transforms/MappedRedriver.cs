@@ -28,7 +28,11 @@ sealed class MappedRedriver(
     /// <summary>Limits the memory for records that are read from Kafka again.</summary>
     const int PartSize = 100;
 
-    public async Task<List<DeadLetterOutcome>> RedriveAsync(IReadOnlyList<StoredDeadLetter> deadLetters, bool isDryRun, CancellationToken cancellationToken)
+    public async Task<List<DeadLetterOutcome>> RedriveAsync(
+        IReadOnlyList<StoredDeadLetter> deadLetters,
+        bool isDryRun,
+        CancellationToken cancellationToken
+    )
     {
         var topics = (await store.ListAsync(cancellationToken)).ToDictionary(t => t.Topic);
         Dictionary<DeadLetterPosition, DeadLetterOutcome> outcomes = [];
@@ -40,7 +44,16 @@ sealed class MappedRedriver(
             {
                 var topic = topics.GetValueOrDefault(same.Key.Topic)
                     ?? throw new TransformUnavailableException($"No processor has mapped {same.Key.Topic} yet.");
-                await RedriveAsync(topic with { Tenant = same.Key.Tenant }, part, isDryRun, outcomes, cancellationToken);
+                await RedriveAsync(
+                    topic with
+                    {
+                        Tenant = same.Key.Tenant,
+                    },
+                    part,
+                    isDryRun,
+                    outcomes,
+                    cancellationToken
+                );
             }
             catch (Exception e) when (e is TransformUnavailableException or KafkaException)
             {
@@ -60,7 +73,8 @@ sealed class MappedRedriver(
         CancellationToken cancellationToken
     )
     {
-        static MappedRecord PositionOf(StoredDeadLetter d) => new(d.TopicId, d.Partition, d.Offset, d.LoggedAt.ToUnixUs() / 1000);
+        static MappedRecord PositionOf(StoredDeadLetter d) =>
+            new(d.TopicId, d.Partition, d.Offset, d.LoggedAt.ToUnixUs() / 1000);
         var byPosition = deadLetters.ToDictionary(PositionOf);
         List<ForeignRecord> records =
         [
@@ -69,11 +83,18 @@ sealed class MappedRedriver(
             select new ForeignRecord(PositionOf(d), d.Key, d.Value!, [.. d.Headers.Select(h => h.ToPair())]),
         ];
         if (records.Count < deadLetters.Length)
-            records.AddRange(await kafka.ReadAsync(topic.Topic, [.. deadLetters.Where(d => d.Value is null).Select(PositionOf)]));
+            records.AddRange(
+                await kafka.ReadAsync(topic.Topic, [.. deadLetters.Where(d => d.Value is null).Select(PositionOf)])
+            );
         for (var erasures = new Tombstones(); records.Count > 0; )
         {
             var now = clock.GetUtcNow();
-            var (results, _) = await transforms.RunAsync(topic.Transform, records.Select(r => r.ToInput(now)), topic.Tenant, cancellationToken);
+            var (results, _) = await transforms.RunAsync(
+                topic.Transform,
+                records.Select(r => r.ToInput(now)),
+                topic.Tenant,
+                cancellationToken
+            );
             await erasureReader.RefreshAsync(erasures, cancellationToken);
             var mapper = new EventMapper(topic.Topic, topic.Tenant, privacy, erasures, now);
             List<(StoredDeadLetter DeadLetter, int EventsEnd)> mapped = [];
@@ -86,29 +107,61 @@ sealed class MappedRedriver(
                     mapped.Add((deadLetter, events.Count));
                     continue;
                 }
-                var again = mapper.CreateDeadLetter(record.Position, failure, (record.Key, record.Value, record.Headers), cipher.KeyId is not null);
-                outcomes[deadLetter.Position] = DeadLetterOutcome.Of(deadLetter, isDryRun ? DeadLetterOutcome.WouldFail : DeadLetterOutcome.Refused, again.Message);
-                var source = new ConsumerPartition(deadLetter.Consumer, deadLetter.Topic, deadLetter.TopicId, deadLetter.Partition);
+                var again = mapper.CreateDeadLetter(
+                    record.Position,
+                    failure,
+                    (record.Key, record.Value, record.Headers),
+                    cipher.KeyId is not null
+                );
+                outcomes[deadLetter.Position] = DeadLetterOutcome.Of(
+                    deadLetter,
+                    isDryRun ? DeadLetterOutcome.WouldFail : DeadLetterOutcome.Refused,
+                    again.Message
+                );
+                var source = new ConsumerPartition(
+                    deadLetter.Consumer,
+                    deadLetter.Topic,
+                    deadLetter.TopicId,
+                    deadLetter.Partition
+                );
                 if (!isDryRun)
-                    await writer.WriteAsync(source, [again with { RedrivenFrom = HeaderOf(deadLetter) }], cancellationToken);
+                    await writer.WriteAsync(
+                        source,
+                        [again with { RedrivenFrom = HeaderOf(deadLetter) }],
+                        cancellationToken
+                    );
             }
             var accepted = isDryRun ? events.Count : await ProduceAsync(events);
             var done = mapped.TakeWhile(m => m.EventsEnd <= accepted).Select(m => m.DeadLetter).ToList();
             if (!isDryRun)
-                await writer.CloseRedrivenAsync(MappedDeadLetters.Consumer, done.ConvertAll(HeaderOf), CancellationToken.None);
+                await writer.CloseRedrivenAsync(
+                    MappedDeadLetters.Consumer,
+                    done.ConvertAll(HeaderOf),
+                    CancellationToken.None
+                );
             foreach (var deadLetter in done)
-                outcomes[deadLetter.Position] = DeadLetterOutcome.Of(deadLetter, isDryRun ? DeadLetterOutcome.Ready : DeadLetterOutcome.Produced);
+                outcomes[deadLetter.Position] = DeadLetterOutcome.Of(
+                    deadLetter,
+                    isDryRun ? DeadLetterOutcome.Ready : DeadLetterOutcome.Produced
+                );
             if (done.Count < mapped.Count)
-                throw new TransformUnavailableException("The events topic is full or unavailable. Retry the redrive later.");
+                throw new TransformUnavailableException(
+                    "The events topic is full or unavailable. Retry the redrive later."
+                );
             records.RemoveRange(0, results.Count);
         }
     }
 
     /// <returns>How many of the first events Kafka has accepted.</returns>
     async Task<int> ProduceAsync(List<MappedEvent> events) =>
-        (await producer.ProduceAsync(events.Select(e => new RedriveRecord(e.Key, e.Value, [new(Topics.IngestHeaderName, e.Header)], null))))
+        (
+            await producer.ProduceAsync(
+                events.Select(e => new RedriveRecord(e.Key, e.Value, [new(Topics.IngestHeaderName, e.Header)], null))
+            )
+        )
             ?.TakeWhile(delivery => delivery.Error is null)
-            .Count() ?? 0;
+            .Count()
+        ?? 0;
 
     static RedriveHeader HeaderOf(StoredDeadLetter d) => new(d.TopicId, d.Partition, d.Offset, Guid.Empty);
 }

@@ -28,7 +28,13 @@ sealed record TrialRecord(
 );
 
 /// <summary>Shows what a mapping or a repair would do, with the same code.</summary>
-sealed class Trial(NpgsqlDataSource database, RemoteTransforms transforms, MappedRecordReader kafka, PrivacyRules privacy, TimeProvider clock)
+sealed class Trial(
+    NpgsqlDataSource database,
+    RemoteTransforms transforms,
+    MappedRecordReader kafka,
+    PrivacyRules privacy,
+    TimeProvider clock
+)
 {
     const string Latest = $"""
         SELECT e.* FROM pipeline.offsets o, LATERAL (SELECT {RepairRow.Columns} FROM pipeline.events e
@@ -41,14 +47,31 @@ sealed class Trial(NpgsqlDataSource database, RemoteTransforms transforms, Mappe
         WHERE l.event_id = $4 AND l.tenant = $3 AND {RepairRow.IsCovered}
         """;
 
-    public async Task<TrialResponse> MapFileAsync(TrialRequest request, ReadOnlyMemory<byte> file, CancellationToken cancellationToken)
+    public async Task<TrialResponse> MapFileAsync(
+        TrialRequest request,
+        ReadOnlyMemory<byte> file,
+        CancellationToken cancellationToken
+    )
     {
-        var records = JsonRecords.Split(file).Take(request.Limit + 1).Select(r => new ForeignRecord(new("file", 0, r.Line, 0), null, r.Text.ToArray(), []));
+        var records = JsonRecords
+            .Split(file)
+            .Take(request.Limit + 1)
+            .Select(r => new ForeignRecord(new("file", 0, r.Line, 0), null, r.Text.ToArray(), []));
         return await MapAsync(request, "", [.. records], p => $"line {p.Offset}", cancellationToken);
     }
 
-    public async Task<TrialResponse> MapTopicAsync(TrialRequest request, string topic, CancellationToken cancellationToken) =>
-        await MapAsync(request, topic, await kafka.ReadLatestAsync(topic, request.Limit), p => $"{topic}/{p.Partition}/{p.Offset}", cancellationToken);
+    public async Task<TrialResponse> MapTopicAsync(
+        TrialRequest request,
+        string topic,
+        CancellationToken cancellationToken
+    ) =>
+        await MapAsync(
+            request,
+            topic,
+            await kafka.ReadLatestAsync(topic, request.Limit),
+            p => $"{topic}/{p.Partition}/{p.Offset}",
+            cancellationToken
+        );
 
     async Task<TrialResponse> MapAsync(
         TrialRequest request,
@@ -67,16 +90,42 @@ sealed class Trial(NpgsqlDataSource database, RemoteTransforms transforms, Mappe
         {
             List<MappedEvent> events = [];
             var error = mapper.Map(record.Position, result, events)?.Error;
-            var outcome = error is not null ? "failed" : events.Count > 0 ? "mapped" : "left_out";
-            tried.Add(new(describe(record.Position), Text(input.Record), outcome, events.ConvertAll(e => Text(e.Value)), [], error));
+            var outcome =
+                error is not null ? "failed"
+                : events.Count > 0 ? "mapped"
+                : "left_out";
+            tried.Add(
+                new(
+                    describe(record.Position),
+                    Text(input.Record),
+                    outcome,
+                    events.ConvertAll(e => Text(e.Value)),
+                    [],
+                    error
+                )
+            );
         }
         return new(tried, tried.Count < records.Count, output);
     }
 
-    public async Task<TrialResponse> RepairAsync(TrialRequest request, DateTime from, DateTime to, Guid? eventId, CancellationToken cancellationToken)
+    public async Task<TrialResponse> RepairAsync(
+        TrialRequest request,
+        DateTime from,
+        DateTime to,
+        Guid? eventId,
+        CancellationToken cancellationToken
+    )
     {
         List<RepairRow> rows = [];
-        await using (var select = database.Command(eventId is null ? Latest : ById, from, to, request.Tenant, (object?)eventId ?? request.Limit))
+        await using (
+            var select = database.Command(
+                eventId is null ? Latest : ById,
+                from,
+                to,
+                request.Tenant,
+                (object?)eventId ?? request.Limit
+            )
+        )
         await using (var reader = await select.ExecuteReaderAsync(cancellationToken))
             while (await reader.ReadAsync(cancellationToken))
                 rows.Insert(0, RepairRow.Read(reader));
@@ -86,8 +135,21 @@ sealed class Trial(NpgsqlDataSource database, RemoteTransforms transforms, Mappe
         foreach (var (row, input, result) in rows.Zip(inputs, results))
         {
             var change = new EventRepairer(privacy).Compare(row, input, result, out var error);
-            var outcome = error is not null ? "failed" : change is null ? "unchanged" : change.Value is null ? "dropped" : "changed";
-            tried.Add(new($"{row.EventId}", Text(input.Record), outcome, change?.Value is { } value ? [Text(value)] : [], change?.Fields ?? [], error));
+            var outcome =
+                error is not null ? "failed"
+                : change is null ? "unchanged"
+                : change.Value is null ? "dropped"
+                : "changed";
+            tried.Add(
+                new(
+                    $"{row.EventId}",
+                    Text(input.Record),
+                    outcome,
+                    change?.Value is { } value ? [Text(value)] : [],
+                    change?.Fields ?? [],
+                    error
+                )
+            );
         }
         return new(tried, tried.Count < rows.Count, output);
     }

@@ -27,14 +27,19 @@ static class TrialEndpoint
     {
         services.AddSingleton<MappingStore>().AddSingleton<MappedLagReader>().AddSingleton<MappedRecordReader>();
         services.AddSingleton<RemoteTransforms>().AddOnQueryPool<Trial>();
-        services.AddSingleton<TombstoneReader>().AddSingleton<DeadLetterWriter>().AddSingleton<IMappedRedriver, MappedRedriver>();
+        services
+            .AddSingleton<TombstoneReader>()
+            .AddSingleton<DeadLetterWriter>()
+            .AddSingleton<IMappedRedriver, MappedRedriver>();
     }
 
     public static void MapTransforms(this IEndpointRouteBuilder operations) =>
         operations
             .MapLazyPost("transforms/{name}/trial", TryAsync)
             .WithName("TryTransform")
-            .WithSummary("Run a transform on the JSON records in the body, a topic's latest records or stored events, and store nothing")
+            .WithSummary(
+                "Run a transform on the JSON records in the body, a topic's latest records or stored events, and store nothing"
+            )
             .Produces<TrialResponse>()
             .ProducesProblems(400, 403, 413, 503);
 
@@ -49,7 +54,8 @@ static class TrialEndpoint
         [Description("Repair stored events whose own time is before this one.")] Instant? to,
         [FromQuery(Name = "event_id"), Description("Repair the stored event with this id.")] Guid? eventId,
         [Description("The tenant of the events. Default: the tenant of this request.")] string? tenant,
-        [Range(1, LimitMax), Description("The most records to try. Default: 1,000 of a body, and otherwise 10.")] int? limit
+        [Range(1, LimitMax), Description("The most records to try. Default: 1,000 of a body, and otherwise 10.")]
+            int? limit
     )
     {
         if (!TransformName.IsValid(name))
@@ -57,19 +63,34 @@ static class TrialEndpoint
         if (DeadLetterQuery.CheckTenant(http, tenant) is { } foreign)
             return foreign;
         if (topic is not null && http.Caller().Tenant is not null)
-            return new Problem(403, "tenant_bound", "A topic can have any tenant's records, so reading it needs a key for all tenants.");
+            return new Problem(
+                403,
+                "tenant_bound",
+                "A topic can have any tenant's records, so reading it needs a key for all tenants."
+            );
         using var body = new RequestBody(engines.Budget, BodyBytesMax);
         if (await body.ReadAsync(http.Request, http.RequestAborted) is { } unreadable)
             return unreadable;
         var isStored = stored == true || from is not null || to is not null || eventId is not null;
         if ((bool[])[body.Length > 0, topic is not null, isStored] is var sources && sources.Count(true) != 1)
-            return new Problem(400, "invalid_source", "Give exactly one source: JSON records in the body, a topic, or stored events.");
+            return new Problem(
+                400,
+                "invalid_source",
+                "Give exactly one source: JSON records in the body, a topic, or stored events."
+            );
         var request = new TrialRequest(name, tenant ?? http.Tenant(), limit ?? (body.Length > 0 ? LimitMax : 10));
         try
         {
             return TypedResults.Json(
                 await (
-                    isStored ? trial.RepairAsync(request, from?.Utc ?? TimeLimits.Beginning, to?.Utc ?? TimeLimits.End, eventId, http.RequestAborted)
+                    isStored
+                        ? trial.RepairAsync(
+                            request,
+                            from?.Utc ?? TimeLimits.Beginning,
+                            to?.Utc ?? TimeLimits.End,
+                            eventId,
+                            http.RequestAborted
+                        )
                     : topic is not null ? trial.MapTopicAsync(request, topic, http.RequestAborted)
                     : trial.MapFileAsync(request, body.Memory, http.RequestAborted)
                 ),

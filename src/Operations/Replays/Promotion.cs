@@ -1,7 +1,7 @@
-using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Operations.Replays.Points;
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Operations.Retention;
 using Pipeline.Sinks.Postgres.Schema;
 
@@ -228,8 +228,15 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
             throw new PromotionRejectedException($"The replay in {revision} was discarded during the promotion.");
         if (isOutdated)
             throw new PromotionRejectedException(replay.OutdatedMessage);
-        if (await session.Command(RepairSql.SelectDeadLettered.In(revision, live)).FirstOrDefaultAsync<Guid?>(cancellationToken) is { } id)
-            throw new PromotionRejectedException($"Repair {replay.Name} would turn the stored event {id} into a dead letter. Discard it.");
+        if (
+            await session
+                .Command(RepairSql.SelectDeadLettered.In(revision, live))
+                .FirstOrDefaultAsync<Guid?>(cancellationToken) is
+            { } id
+        )
+            throw new PromotionRejectedException(
+                $"Repair {replay.Name} would turn the stored event {id} into a dead letter. Discard it."
+            );
         // If a topic was recreated meanwhile, only the live revision has the last records of the old one.
         if (await session.Command(Missing.In(revision)).FirstOrDefaultAsync<string>(cancellationToken) is { } partition)
             throw new ReplayBehindException($"The replay is missing events of {partition}.");

@@ -166,9 +166,10 @@ static class ReplayEndpoints
                 http.RequestAborted
             ) with
             {
-                Notice = replay.Repair is not null && (replay.ReplacedAt is null || replay.IsRolledBack)
-                    ? $"The original events are gone after {Replay.RollbackPeriod.Days} days, when the replaced revision is deleted. Until then, a rollback restores them."
-                    : null,
+                Notice =
+                    replay.Repair is not null && (replay.ReplacedAt is null || replay.IsRolledBack)
+                        ? $"The original events are gone after {Replay.RollbackPeriod.Days} days, when the replaced revision is deleted. Until then, a rollback restores them."
+                        : null,
             }
         );
     }

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
-using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Metrics;
+using Pipeline.Operations.Replays.Repairs;
 
 namespace Pipeline.Operations.Replays;
 
@@ -71,7 +71,13 @@ sealed record ReplayResponse(
             replay.Name,
             replay.Revision,
             replay.StateName,
-            replay.Error ?? points?.Problem ?? (replay.IsOutdated ? replay.OutdatedMessage : await replays.WhyRepairWaitsAsync(replay, cancellationToken)),
+            replay.Error
+                ?? points?.Problem
+                ?? (
+                    replay.IsOutdated
+                        ? replay.OutdatedMessage
+                        : await replays.WhyRepairWaitsAsync(replay, cancellationToken)
+                ),
             replay.From,
             replay.To,
             replay.RateMax,

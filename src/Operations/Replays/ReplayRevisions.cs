@@ -1,7 +1,7 @@
-using Pipeline.Operations.Replays.Repairs;
 using NpgsqlTypes;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Replays.History;
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;

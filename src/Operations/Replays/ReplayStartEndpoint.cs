@@ -39,10 +39,17 @@ static class ReplayStartEndpoint
             int? longestS,
         [Description("Replay only these comma-separated topics. The replay can be promoted only if none is left out.")]
             string? topic,
-        [Description("Repair stored events with this transform: the name of a Python file, without .py.")] string? repair,
-        [FromQuery(Name = "repair_from"), Description("Repair the events whose own time is this RFC 3339 time or later.")] Instant? repairFrom,
-        [FromQuery(Name = "repair_to"), Description("Repair the events whose own time is before this one.")] Instant? repairTo,
-        [FromQuery(Name = "repair_tenant"), Description("Repair only this tenant's events. Default: all tenants.")] string? repairTenant,
+        [Description("Repair stored events with this transform: the name of a Python file, without .py.")]
+            string? repair,
+        [
+            FromQuery(Name = "repair_from"),
+            Description("Repair the events whose own time is this RFC 3339 time or later.")
+        ]
+            Instant? repairFrom,
+        [FromQuery(Name = "repair_to"), Description("Repair the events whose own time is before this one.")]
+            Instant? repairTo,
+        [FromQuery(Name = "repair_tenant"), Description("Repair only this tenant's events. Default: all tenants.")]
+            string? repairTenant,
         CancellationToken cancellationToken
     )
     {
@@ -63,13 +70,27 @@ static class ReplayStartEndpoint
         {
             if (repair is null || !TransformName.IsValid(repair))
                 return Problem.InvalidParameter("repair", TransformName.Requirement);
-            if ((from is not null ? "from" : to is not null ? "to" : topic is not null ? "topic" : null) is { } partial)
-                return Problem.InvalidParameter(partial, "can't be used with a repair, which replays all events. Use repair_from and repair_to.");
+            if (
+                (
+                    from is not null ? "from"
+                    : to is not null ? "to"
+                    : topic is not null ? "topic"
+                    : null
+                ) is
+                { } partial
+            )
+                return Problem.InvalidParameter(
+                    partial,
+                    "can't be used with a repair, which replays all events. Use repair_from and repair_to."
+                );
             if (repairFrom is not { Utc: var first } || repairTo is not { Utc: var end })
-                return Problem.InvalidParameter(repairFrom is null ? "repair_from" : "repair_to", "is required for a repair.");
+                return Problem.InvalidParameter(
+                    repairFrom is null ? "repair_from" : "repair_to",
+                    "is required for a repair."
+                );
             if (first >= end)
                 return Problem.InvalidParameter("repair_to", "must be after repair_from.");
-            change = new(repair, first, end, repairTenant);
+            change = new(repair, first, end, repairTenant, Checked: 0, Changed: 0, Version: null);
             if (change.CheckRange(await replays.RowsFromAsync(cancellationToken)) is { } error)
                 return Problem.InvalidParameter("repair_from", $"is too early. {error}");
         }

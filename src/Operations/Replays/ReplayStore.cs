@@ -1,8 +1,8 @@
-using Pipeline.Operations.Instances;
-using Pipeline.Operations.Replays.Repairs;
 using NpgsqlTypes;
+using Pipeline.Operations.Instances;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Operations.Replays.Points;
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Operations.Replays;
@@ -132,7 +132,9 @@ sealed class ReplayStore(NpgsqlDataSource database)
     public async Task<string?> WhyRepairWaitsAsync(Replay replay, CancellationToken cancellationToken) =>
         replay is { State: ReplayState.Requested, Repair: { Version: null, Checked: 0 } }
         && TimeProvider.System.GetUtcNow().UtcDateTime - replay.RequestedAt > 2 * InstanceStore.HeartbeatInterval
-        && !(await new InstanceStore(database).ListAsync(cancellationToken)).Exists(i => i.IsLive && i.Heartbeat.Roles.Contains("analysis"))
+        && !(await new InstanceStore(database).ListAsync(cancellationToken)).Exists(i =>
+            i.IsLive && i.Heartbeat.Roles.Contains("analysis")
+        )
             ? "The repair waits for a processor with the role analysis."
             : null;
 
@@ -235,6 +237,13 @@ sealed class ReplayStore(NpgsqlDataSource database)
         string[]? PlacesTo,
         string[]? Topics,
         bool IsRolledBack,
- bool IsOutdated, string? RepairTransform, DateTime? RepairFrom, DateTime? RepairTo, string? RepairTenant, long RepairChecked, long RepairChanged, string? RepairVersion
+        bool IsOutdated,
+        string? RepairTransform,
+        DateTime? RepairFrom,
+        DateTime? RepairTo,
+        string? RepairTenant,
+        long RepairChecked,
+        long RepairChanged,
+        string? RepairVersion
     );
 }

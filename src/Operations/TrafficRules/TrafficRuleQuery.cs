@@ -8,7 +8,14 @@ sealed class TrafficRuleQuery
 {
     const int TextMax = 512;
 
-    static readonly string[] Consumers = ["events-postgres", "events-influx", "analysis", "results-postgres", "mapping"];
+    static readonly string[] Consumers =
+    [
+        "events-postgres",
+        "events-influx",
+        "analysis",
+        "results-postgres",
+        "mapping",
+    ];
 
     [FromQuery(Name = "kind"), Description("pause, drop, sample or redirect.")]
     public string? Kind { get; init; }

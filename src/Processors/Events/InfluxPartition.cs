@@ -281,7 +281,10 @@ sealed class InfluxPartition(
         var (id, receivedUs) = (_reader!.Origin.EventId, _reader.Origin.ReceivedAtUs);
         if (_tombstones.MayBeUndone(id, receivedUs))
             _maybeUndone.Add((batch.Count - 1, new(_reader.Origin.Tenant, id, UnixTime.FromUs(receivedUs))));
-        var (isMapped, occurredUs) = (_reader.Origin is { IsMapped: true, RedrivenFrom: null }, _reader.Origin.OccurredAtUs);
+        var (isMapped, occurredUs) = (
+            _reader.Origin is { IsMapped: true, RedrivenFrom: null },
+            _reader.Origin.OccurredAtUs
+        );
         if (isMapped || occurredUs >= _tombstones.RepairedTimes.FromUs && occurredUs < _tombstones.RepairedTimes.ToUs)
             _maybeSuperseded.Add((batch.Count - 1, (_reader.Origin.Tenant, id, isMapped ? offset : null)));
     }
@@ -323,7 +326,9 @@ sealed class InfluxPartition(
                 _erased.Add(_maybeUndone[i].Index);
         _erasedCount += _erased.Count;
         if (_maybeSuperseded.Count > 0)
-            foreach (var i in await postgres.FindSupersededAsync(_maybeSuperseded.ConvertAll(m => m.Copy), cancellationToken))
+            foreach (
+                var i in await postgres.FindSupersededAsync(_maybeSuperseded.ConvertAll(m => m.Copy), cancellationToken)
+            )
                 _erased.Add(_maybeSuperseded[i].Index);
         _limitedCount = batch.Fields.LimitedTenants.Count;
         fields.LogLimited(batch.Fields);

@@ -61,7 +61,9 @@ sealed class ProcessorHeartbeat(
                 ? topics.Events.Select(topic => new TopicUse(topic.Name, TopicUse.Events))
                 : [],
             .. roles.Contains(Roles.Analysis)
-                ? topics.Requests.Select(topic => new TopicUse(topic.Name, TopicUse.Jobs)).Concat(topics.MappedTopics.Select(topic => new TopicUse(topic.Name, TopicUse.Mapped)))
+                ? topics
+                    .Requests.Select(topic => new TopicUse(topic.Name, TopicUse.Jobs))
+                    .Concat(topics.MappedTopics.Select(topic => new TopicUse(topic.Name, TopicUse.Mapped)))
                 : [],
             .. roles.Overlaps([Roles.Analysis, Roles.ResultsPostgres])
                 ? [new TopicUse(topics.ResultsTopic, TopicUse.Results)]

@@ -105,12 +105,28 @@ sealed class BatchMapper(
         return inputs;
     }
 
-    DeadLetter? Map(EventMapper mapper, ConsumerPartition source, in QueuedRecord record, TransformResult result, List<MappedEvent> events)
+    DeadLetter? Map(
+        EventMapper mapper,
+        ConsumerPartition source,
+        in QueuedRecord record,
+        TransformResult result,
+        List<MappedEvent> events
+    )
     {
-        var position = new MappedRecord(source.TopicId, source.Partition, record.Offset, record.Timestamp.UnixTimestampMs);
+        var position = new MappedRecord(
+            source.TopicId,
+            source.Partition,
+            record.Offset,
+            record.Timestamp.UnixTimestampMs
+        );
         if (mapper.Map(position, result, events) is not { } failure)
             return null;
         var copy = record.ToConsumeResult();
-        return mapper.CreateDeadLetter(position, failure, (copy.Message.Key, copy.Message.Value, EventRecordReader.GetHeaders(copy)), cipher.KeyId is not null);
+        return mapper.CreateDeadLetter(
+            position,
+            failure,
+            (copy.Message.Key, copy.Message.Value, EventRecordReader.GetHeaders(copy)),
+            cipher.KeyId is not null
+        );
     }
 }

@@ -35,15 +35,19 @@ sealed class MappedEventProducer(
     {
         if (events.Count == 0)
             return;
-        var limit = (_isEmbedded ??= await topics.IsEmbeddedBrokerAsync(cancellationToken))
-            ? MockCluster.PartitionBytesMax
-            : (await configs.ReadCachedAsync(_topic, cancellationToken)).GetLimit("retention.bytes");
+        var limit =
+            (_isEmbedded ??= await topics.IsEmbeddedBrokerAsync(cancellationToken))
+                ? MockCluster.PartitionBytesMax
+                : (await configs.ReadCachedAsync(_topic, cancellationToken)).GetLimit("retention.bytes");
         if (limit is not { } bytesMax)
         {
             await producer.ProduceAsync(_topic, events.ConvertAll(ToMessage), cancellationToken);
             return;
         }
-        var recordBytes = Math.Max(RecordBytesMin, (long)events.Average(e => e.Value.Length + e.Key.Length + e.Header.Length));
+        var recordBytes = Math.Max(
+            RecordBytesMin,
+            (long)events.Average(e => e.Value.Length + e.Key.Length + e.Header.Length)
+        );
         await _turn.WaitAsync(cancellationToken);
         try
         {
@@ -62,11 +66,21 @@ sealed class MappedEventProducer(
     async Task WaitForRoomAsync(long unstoredMax, CancellationToken cancellationToken)
     {
         var (topicId, partitions) = (await catalog.ReadIdAsync(_topic), await catalog.CountPartitionsAsync(_topic));
-        for (var started = clock.GetTimestamp(); ; await Task.Delay(TimeSpan.FromMilliseconds(100), clock, cancellationToken))
+        for (
+            var started = clock.GetTimestamp();
+            ;
+            await Task.Delay(TimeSpan.FromMilliseconds(100), clock, cancellationToken)
+        )
         {
             var stored = await new StoredOffsetReader(database).ReadAsync(topicId, cancellationToken);
-            var extents = await Task.WhenAll(Enumerable.Range(0, partitions).Select(p => catalog.ReadExtentAsync(_topic, p)));
-            if (extents.Index().All(e => e.Item.End - Math.Max(e.Item.Start, stored.GetValueOrDefault(e.Index)) <= unstoredMax))
+            var extents = await Task.WhenAll(
+                Enumerable.Range(0, partitions).Select(p => catalog.ReadExtentAsync(_topic, p))
+            );
+            if (
+                extents
+                    .Index()
+                    .All(e => e.Item.End - Math.Max(e.Item.Start, stored.GetValueOrDefault(e.Index)) <= unstoredMax)
+            )
                 return;
             if (clock.GetElapsedTime(started) > RoomTimeout)
                 throw new TransformUnavailableException(
@@ -76,7 +90,12 @@ sealed class MappedEventProducer(
     }
 
     static Message<byte[], byte[]> ToMessage(MappedEvent e) =>
-        new() { Key = e.Key, Value = e.Value, Headers = new() { { Topics.IngestHeaderName, e.Header } } };
+        new()
+        {
+            Key = e.Key,
+            Value = e.Value,
+            Headers = new() { { Topics.IngestHeaderName, e.Header } },
+        };
 
     public void Dispose() => _turn.Dispose();
 }

@@ -34,7 +34,10 @@ sealed class MappedTopicOptions
             yield return $"{Name} is one of Pipeline's own topics, and can't also be mapped.";
         if (!TransformName.IsValid(Transform))
             yield return $"The Transform of {Name} {TransformName.Requirement}";
-        if (!IngestHeader.TryParse(IngestHeader.ForMapped(0, Tenant).Encode(), out var header) || header!.Tenant != Tenant)
+        if (
+            !IngestHeader.TryParse(IngestHeader.ForMapped(0, Tenant).Encode(), out var header)
+            || header!.Tenant != Tenant
+        )
             yield return $"The Tenant of {Name} must have 1 to {EventLimits.KeyCharactersMax} characters, and no control characters.";
         if (StartAt.Length > 0 && StartTime is null)
             yield return $"The StartAt of {Name} must be an RFC 3339 time, such as 2027-01-01T00:00:00Z.";

@@ -8,12 +8,21 @@ namespace Pipeline.Processors.Mapping;
 /// Tells Ingest which topics are mapped. They stay in PostgreSQL while the processors are down, because their backlog
 /// still makes results incomplete. A topic ends when a processor without it finds that no other one reports it.
 /// </summary>
-sealed class MappedTopicReporter(KafkaOptions kafka, MappingStore store, SchemaReady schema, TimeProvider clock, ILogger<MappedTopicReporter> log)
-    : PeriodicWorker(clock, log), IUpkeep
+sealed class MappedTopicReporter(
+    KafkaOptions kafka,
+    MappingStore store,
+    SchemaReady schema,
+    TimeProvider clock,
+    ILogger<MappedTopicReporter> log
+) : PeriodicWorker(clock, log), IUpkeep
 {
     static readonly TimeSpan EndedAfter = TimeSpan.FromSeconds(30);
 
-    readonly List<MappedTopic> _topics = kafka.MappedTopics.ConvertAll(t => new MappedTopic(t.Name, t.Tenant, t.Transform));
+    readonly List<MappedTopic> _topics = kafka.MappedTopics.ConvertAll(t => new MappedTopic(
+        t.Name,
+        t.Tenant,
+        t.Transform
+    ));
 
     protected override TimeSpan Interval => EndedAfter / 3;
 
@@ -27,7 +36,8 @@ sealed class MappedTopicReporter(KafkaOptions kafka, MappingStore store, SchemaR
             await Task.Delay(EndedAfter, Clock, cancellationToken);
     }
 
-    protected override Task RunOnceAsync(CancellationToken cancellationToken) => store.RegisterAsync(_topics, EndedAfter, cancellationToken);
+    protected override Task RunOnceAsync(CancellationToken cancellationToken) =>
+        store.RegisterAsync(_topics, EndedAfter, cancellationToken);
 
     /// <summary>A processor without mapped topics checks once.</summary>
     protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>

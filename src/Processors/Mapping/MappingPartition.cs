@@ -39,13 +39,15 @@ sealed class MappingPartition(
         // Read before the extent, so that a position that the previous owner has just stored isn't past its end.
         var positions = await store.ReadAsync(topicId, cancellationToken);
         var (history, extent) = await Verifier.OpenAsync(topicId, cancellationToken);
-        ConsumerPartition At(long offset) => new(MappedDeadLetters.Consumer, topic.Name, history.GetGenerationId(offset), partition.Partition);
+        ConsumerPartition At(long offset) =>
+            new(MappedDeadLetters.Consumer, topic.Name, history.GetGenerationId(offset), partition.Partition);
         long next;
         if (positions.TryGetValue(partition.Partition, out var stored))
             next = history.GetResumePosition(stored.GenerationId, stored.Next).Offset;
         else
         {
-            next = topic.StartTime is not { } time ? extent.Start
+            next = topic.StartTime is not { } time
+                ? extent.Start
                 : (await catalog.FindOffsetAsync(topic.Name, partition.Partition, time))?.Offset ?? extent.End;
             await store.BeginAsync(At(next), next, reportsRecreation: !kafka.AcceptNewLogs, cancellationToken);
         }

@@ -26,14 +26,21 @@ sealed class MappingProcessor(
     public Task WaitUntilReadyAsync(CancellationToken cancellationToken) => runner.Ready.WaitAsync(cancellationToken);
 
     public IPartitionProcessor Open(TopicPartition partition, IRecordSource source) =>
-        ActivatorUtilities.CreateInstance<MappingPartition>(services, partition, kafka.MappedTopics.First(t => t.Name == partition.Topic));
+        ActivatorUtilities.CreateInstance<MappingPartition>(
+            services,
+            partition,
+            kafka.MappedTopics.First(t => t.Name == partition.Topic)
+        );
 
     public async Task ProcessAsync(IReadOnlyList<RoundBatch> round, CancellationToken cancellationToken)
     {
         var verified = await verifier.VerifyAsync(round, cancellationToken);
         foreach (var topic in verified.GroupBy(batch => ((MappingPartition)batch.Partition).Topic))
         {
-            var positions = await mapper.MapAsync([.. topic.Select(b => ((MappingPartition)b.Partition, b.Records))], cancellationToken);
+            var positions = await mapper.MapAsync(
+                [.. topic.Select(b => ((MappingPartition)b.Partition, b.Records))],
+                cancellationToken
+            );
             foreach (var (batch, next) in topic.Zip(positions))
                 batch.IsProcessed = next == batch.Records.Next;
         }

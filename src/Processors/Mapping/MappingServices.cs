@@ -12,7 +12,9 @@ static class MappingServices
     /// <summary>Adds repairs and mapped topics to the role analysis. Without that role, mapped topics are only reported.</summary>
     public static void AddTransforms(this IServiceCollection services, IConfiguration configuration, bool hasAnalysis)
     {
-        var hasMappedTopics = configuration.GetSection($"{KafkaOptions.Section}:{nameof(KafkaOptions.MappedTopics)}").Exists();
+        var hasMappedTopics = configuration
+            .GetSection($"{KafkaOptions.Section}:{nameof(KafkaOptions.MappedTopics)}")
+            .Exists();
         if (hasAnalysis || hasMappedTopics)
             services.AddSingleton<MappingStore>().AddHostedService<MappedTopicReporter>();
         if (!hasAnalysis)

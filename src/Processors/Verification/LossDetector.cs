@@ -133,7 +133,10 @@ sealed partial class LossDetector(
     {
         if (await metadata.ReadIdAsync(history.Topic) != history.TopicId)
             throw new TopicUnavailableException($"{history.Topic} was just recreated");
-        var isEventTopic = kafka.Events.Select(t => t.Name).Concat(kafka.MappedTopics.Select(t => t.Name)).Contains(history.Topic);
+        var isEventTopic = kafka
+            .Events.Select(t => t.Name)
+            .Concat(kafka.MappedTopics.Select(t => t.Name))
+            .Contains(history.Topic);
         if (await store.TryRecordLossAsync(history, divergence, isEventTopic, cancellationToken))
             LogLoss(log, history.ToString(), divergence.Offset, history.ReadTo);
     }

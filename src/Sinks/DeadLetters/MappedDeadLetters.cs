@@ -13,14 +13,18 @@ static partial class MappedDeadLetters
     public const string Consumer = "mapping";
 
     public static string GetText(byte[]? key, byte[]? value, IEnumerable<byte[]?> headers, string? message) =>
-        string.Join('\n', headers.Append(key).Append(value).Select(b => Encoding.UTF8.GetString(b ?? [])).Append(message));
+        string.Join(
+            '\n',
+            headers.Append(key).Append(value).Select(b => Encoding.UTF8.GetString(b ?? [])).Append(message)
+        );
 
     public static string GetText(DeadLetter letter) =>
         GetText(letter.Key, letter.Value, letter.Headers.Select(h => h.Value), letter.Message);
 
     /// <summary>Whether the text has the user's id, other than inside a longer word or number.</summary>
     public static bool Mentions(string text, ErasureRequest request) =>
-        request.QuotedUserIds.Select(quoted => Encoding.UTF8.GetString(quoted)[1..^1])
+        request
+            .QuotedUserIds.Select(quoted => Encoding.UTF8.GetString(quoted)[1..^1])
             .Append(request.UserId)
             .Any(id => Regex.IsMatch(text, $@"(?<=^|[^\p{{L}}\p{{N}}]|\\[nrt]){Regex.Escape(id)}(?![\p{{L}}\p{{N}}])"))
         || ListPossibleIds(text).Any(id => IdText.Normal(id) == IdText.Normal(request.UserId));

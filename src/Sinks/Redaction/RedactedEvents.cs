@@ -1,5 +1,5 @@
-using Pipeline.Sinks.Postgres.Events.Ledger;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Ledger;
 
 namespace Pipeline.Sinks.Redaction;
 

@@ -37,7 +37,12 @@ sealed class TombstoneReader(NpgsqlDataSource database)
             WHERE l.digest IN {RepairMarkers.AllSql} OR l."offset" <> c."offset"
             """;
         return database
-            .Command(Select, copies.Select(c => c.Tenant).ToArray(), copies.Select(c => c.EventId).ToArray(), copies.Select(c => c.Offset).ToArray())
+            .Command(
+                Select,
+                copies.Select(c => c.Tenant).ToArray(),
+                copies.Select(c => c.EventId).ToArray(),
+                copies.Select(c => c.Offset).ToArray()
+            )
             .ToListAsync<int>(cancellationToken);
     }
 

@@ -142,7 +142,8 @@ sealed class Tombstones
 
     /// <summary>Whether any erasure covers an event, even one whose tombstone has expired.</summary>
     public bool WasErased(string tenant, ReadOnlySpan<byte> userId, long receivedUs, long occurredUs) =>
-        receivedUs <= _erasedUntilUs && Covers(_erasures, tenant, Encoding.UTF8.GetString(userId), receivedUs, occurredUs);
+        receivedUs <= _erasedUntilUs
+        && Covers(_erasures, tenant, Encoding.UTF8.GetString(userId), receivedUs, occurredUs);
 
     /// <summary>The event times that the live revision's repairs span. Only <see cref="TombstoneReader"/> sets them.</summary>
     public (long FromUs, long ToUs) RepairedTimes { get; set; }
@@ -159,7 +160,8 @@ sealed class Tombstones
     {
         if (deadLetter.IsMapped)
             return deadLetter.LoggedAtUs <= _erasedUntilUs
-                && MappedDeadLetters.ListPossibleIds(MappedDeadLetters.GetText(deadLetter))
+                && MappedDeadLetters
+                    .ListPossibleIds(MappedDeadLetters.GetText(deadLetter))
                     .Any(id => Covers(_erasures, deadLetter.Tenant, id, deadLetter.LoggedAtUs, deadLetter.LoggedAtUs));
         if (!Any)
             return false;

@@ -20,21 +20,22 @@ public sealed partial class ExampleTests
         "./dev down",
     ];
 
-    /// <summary>The README's replay counts these 45 minutes, which the default limit leaves out.</summary>
-    const string SendLongAnnotation = """
+    /// <summary>The README's repair moves this work to another project.</summary>
+    const string SendAnnotation = """
         echo '{"event_type":"annotation","timestamp":"'"$(date -u +%FT%TZ)"'","user_id":"ben","project_id":"streets",' \
-          '"data":{"type":"create","annotationType":"mask","duration":2700000,"success":true}}' |
+          '"data":{"type":"create","annotationType":"mask","duration":27000,"success":true}}' |
           kcat -P -b "$KAFKA" -t efficiency.events -k ben
         """;
 
     [Fact]
-    public async Task The_examples_of_the_README_work_when_the_replay_changes_the_statistics()
+    public async Task The_examples_of_the_README_work_when_the_repair_changes_the_statistics()
     {
-        var (output, outcomes) = await FollowAsync("README.md", setup: SendLongAnnotation);
+        var (output, outcomes) = await FollowAsync("README.md", setup: SendAnnotation);
 
         Assert.Matches("\"request_id\":\"job-1\".*\"value\":520", output);
-        Assert.Matches(@"total_time\s.*ben\s+0\s+2700000", output);
-        Assert.Matches(@"two-hours\s+rev_2\s+live", output);
+        Assert.Matches(@"project_id\s+default\s+streets\s+city\s+3", output);
+        Assert.Matches(@"fix\s+rev_2\s+live", output);
+        Assert.Contains("The original events are gone after 7 days", output, StringComparison.Ordinal);
         Assert.Equal(new Outcomes(Stored: 3), outcomes);
     }
 
@@ -53,9 +54,10 @@ public sealed partial class ExampleTests
         Chromium.Require();
         await NodeJs.RequirePackagesAsync("src/Tracker");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(2)).WithAnalysisAsync(1);
+        using var algorithms = new Transforms.TransformFolder();
         var processors = await pipeline.StartProcessorsAsync(
             ("Pipeline__Processors__Roles", "events-postgres,engine,analysis,results-postgres,failures"),
-            ("Pipeline__Analysis__Python", "off")
+            page == "README.md" ? algorithms.Setting : ("Pipeline__Analysis__Python", "off")
         );
         var ingest = await pipeline.StartIngestAsync(
             ("Pipeline__Analysis__Engines__0", processors.Url.ToString()),
@@ -66,7 +68,9 @@ public sealed partial class ExampleTests
         var output = setup is null ? "" : await RunAsync(pipeline, url, setup, shown: "");
         foreach (Match block in Block().Matches(File.ReadAllText(Repository.PathOf(page))))
         {
-            var code = block.Groups["code"].Value;
+            var code = block
+                .Groups["code"]
+                .Value.Replace("python/algorithms", algorithms.Path, StringComparison.Ordinal);
             // The tutorial has the reader send its batch twice.
             if (code.StartsWith("batch=", StringComparison.Ordinal))
                 code += code[code.LastIndexOf('\n')..];

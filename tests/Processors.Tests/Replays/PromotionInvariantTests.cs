@@ -7,6 +7,7 @@ using Pipeline.Oracle;
 using Pipeline.Processors.Tests.Metrics;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.TrafficRules;
+using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Replays;
 

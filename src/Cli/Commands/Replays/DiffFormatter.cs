@@ -43,7 +43,9 @@ static class DiffFormatter
     static string?[] Summarize(JsonArray months, JsonNode repair) =>
         [
             $"Events that the repair changes: {repair["changed"]}. Events that it drops: {repair["dropped"]}.",
-            (long)repair["arrived_later"]! is > 0 and var later ? $"Events in its range that arrived later, and are not repaired: {later}." : null,
+            (long)repair["arrived_later"]! is > 0 and var later
+                ? $"Events in its range that arrived later, and are not repaired: {later}."
+                : null,
             (long)repair["in_earlier_tasks"]! is > 0 and var earlier
                 ? $"Repaired events whose tasks began before the first recounted day, and keep their live states: {earlier}."
                 : null,

@@ -54,10 +54,15 @@ static class ReplayCommands
             {
                 Description = "The longest duration, in seconds, that the replay counts as work",
             },
-        Repair = new("--repair") { Description = "Repair stored events with this transform: the name of a Python file, without .py" },
+        Repair =
+            new("--repair")
+            {
+                Description = "Repair stored events with this transform: the name of a Python file, without .py",
+            },
         RepairFrom = new("--repair-from") { Description = "Repair the events whose own time is this time or later" },
         RepairTo = new("--repair-to") { Description = "Repair the events whose own time is before this time" },
-        RepairTenant = new("--repair-tenant") { Description = "Repair only this tenant's events. Default: all tenants" },
+        RepairTenant =
+            new("--repair-tenant") { Description = "Repair only this tenant's events. Default: all tenants" },
         Tolerance =
             new("--tolerance")
             {
@@ -101,13 +106,38 @@ static class ReplayCommands
             "Starts a replay. Example: pipeline replay start --name longer --longest-duration-s 7200 --wait"
         )
         {
-            Options = { NameOption, Topic, From, To, Rate, LongestDuration, Repair, RepairFrom, RepairTo, RepairTenant, Wait, IngestApi.Url, Listing.Json },
+            Options =
+            {
+                NameOption,
+                Topic,
+                From,
+                To,
+                Rate,
+                LongestDuration,
+                Repair,
+                RepairFrom,
+                RepairTo,
+                RepairTenant,
+                Wait,
+                IngestApi.Url,
+                Listing.Json,
+            },
         };
         return start.WithApiAction(
             async (parsed, api, cancellationToken) =>
             {
                 var topics = parsed.GetValue(Topic) is { Length: > 0 } t ? string.Join(',', t) : null;
-                var query = parsed.ToQuery(NameOption, From, To, Rate, LongestDuration, Repair, RepairFrom, RepairTo, RepairTenant);
+                var query = parsed.ToQuery(
+                    NameOption,
+                    From,
+                    To,
+                    Rate,
+                    LongestDuration,
+                    Repair,
+                    RepairFrom,
+                    RepairTo,
+                    RepairTenant
+                );
                 var replay = await Resource.StartAsync(api, query.Append(new("topic", topics)), cancellationToken);
                 replay = await WaitAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), cancellationToken);
                 if ((string?)replay["state"] == "running" && Array.Exists(Filters, f => replay[f] is not null))
@@ -135,8 +165,9 @@ static class ReplayCommands
         {
             var replay = await api.GetWithRetryAsync($"{Path}/{name}", cancellationToken);
             ReplayResource.ShowProgress(
-                replay["repair"] is { } repair && repair["version"] is null ? $"repairing: {repair["checked"]} events checked, {repair["changed"]} changed" :
-                $"{Listing.Text(replay, "state")}: {Listing.Text(replay, "passed")} stored, {Listing.Text(replay, "left")} left, {Listing.Text(replay, "per_s")}/s, about {Listing.Text(replay, "left_s")} s"
+                replay["repair"] is { } repair && repair["version"] is null
+                    ? $"repairing: {repair["checked"]} events checked, {repair["changed"]} changed"
+                    : $"{Listing.Text(replay, "state")}: {Listing.Text(replay, "passed")} stored, {Listing.Text(replay, "left")} left, {Listing.Text(replay, "per_s")}/s, about {Listing.Text(replay, "left_s")} s"
             );
             if ((string?)replay["state"] is "refused" or "discarding")
                 throw new CommandFailedException(
@@ -156,7 +187,10 @@ static class ReplayCommands
             }
             if (!untilCaughtUp && TimeProvider.System.GetElapsedTime(startedAt) > StartTimeout)
                 return replay;
-            if ($"{replay["state"]} {replay["passed"]} {replay["repair"]?["checked"]}" is var progress && progress != lastProgress)
+            if (
+                $"{replay["state"]} {replay["passed"]} {replay["repair"]?["checked"]}" is var progress
+                && progress != lastProgress
+            )
                 (lastProgressAt, lastProgress) = (TimeProvider.System.GetTimestamp(), progress);
             else if (TimeProvider.System.GetElapsedTime(lastProgressAt) > StallWarningAfter)
             {

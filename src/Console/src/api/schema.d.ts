@@ -2026,6 +2026,44 @@ export interface components {
             minutes: number;
             rejections: components["schemas"]["Rejection"][];
         };
+        Repair: {
+            transform: string;
+            from: string;
+            to: string;
+            tenant: null | string;
+            checked: number;
+            changed: number;
+            version?: null | string;
+        };
+        RepairDiff: {
+            changed: number;
+            dropped: number;
+            arrived_later: number;
+            in_earlier_tasks: number;
+            fields: components["schemas"]["RepairedField"][];
+            examples: components["schemas"]["RepairExample"][];
+            closed_months: components["schemas"]["RepairedMonth"][];
+        };
+        RepairExample: {
+            field: null | string;
+            event_id: string;
+            event_type: string;
+            timestamp: string;
+            before: null | string;
+            after: null | string;
+        };
+        RepairedField: {
+            field: null | string;
+            tenant: string;
+            project_id: string;
+            new_project_id: null | string;
+            events: number;
+        };
+        RepairedMonth: {
+            tenant: string;
+            month: string;
+            events: number;
+        };
         ReplayList: {
             replays: components["schemas"]["ReplayResponse"][];
         };
@@ -2053,6 +2091,8 @@ export interface components {
             points: null | string;
             points_from: null | string;
             restated_from: null | string;
+            repair: null | components["schemas"]["Repair"];
+            notice?: null | string;
         };
         ReportWindow: {
             from: null | string;
@@ -2082,6 +2122,7 @@ export interface components {
             changes: components["schemas"]["MetricChange"][];
             differing_tasks: number;
             pending_tasks: number;
+            repair?: null | components["schemas"]["RepairDiff"];
         };
         RowChange: {
             change: string;
@@ -4547,6 +4588,10 @@ export interface operations {
                 rate?: number;
                 longest_duration_s?: number;
                 topic?: string;
+                repair?: string;
+                repair_from?: string;
+                repair_to?: string;
+                repair_tenant?: string;
             };
         };
         responses: {

@@ -111,6 +111,12 @@ function Overview({ replay, live }: { replay: Replay; live?: Replay }): VNode {
             ['Created', formatDateTime(replay.requested_at)],
             ['Replaced', replay.replaced_at && formatDateTime(replay.replaced_at)],
             ['Longest duration', formatLimit(replay)],
+            ['Repair', replay.repair && `${replay.repair.transform}.py`],
+            [
+              'Repairs events of',
+              replay.repair && `${formatDateTime(replay.repair.from)} to ${formatDateTime(replay.repair.to)}`,
+            ],
+            ['Repairs tenant', replay.repair && (replay.repair.tenant ?? 'All')],
             ['From', replay.from ? formatDateTime(replay.from) : replay.from_offsets],
             ['To', replay.to ? formatDateTime(replay.to) : replay.to_offsets],
             ['Topics', replay.topics?.join(', ')],
@@ -153,6 +159,11 @@ function Confirmation({ action, replay, live, onDone, onClose }: ConfirmationPro
           <p>
             Events of up to <strong>{formatLimit(replay)}</strong> will count as work
             {live && live.longest_duration_s !== replay.longest_duration_s && `, instead of ${formatLimit(live)}`}.
+          </p>
+        )}
+        {action === 'Promote' && replay.repair && (
+          <p>
+            <strong>The original events are gone after 7 days.</strong> Until then, a rollback restores them.
           </p>
         )}
         {action === 'Promote' && (

@@ -7,6 +7,7 @@ import { formatCode, formatCount, formatHours, formatNumber, NONE } from '../ui/
 import { Banner, Empty, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
+import { RepairDiff } from './RepairDiff';
 
 /** A changed metric, or a changed stored sum, which belongs to no tenant or person. */
 type Change = Pick<Schema<'MetricChange'>, 'metric' | 'live' | 'replay'> & Partial<Schema<'MetricChange'>>;
@@ -53,6 +54,7 @@ function Comparison({ name, onRepeat }: { name: string; onRepeat: () => void }):
                 {formatCount(diff.pending_tasks, 'task')} still had to be processed. Compare again in a minute.
               </Banner>
             )}
+            {diff.repair && <RepairDiff repair={diff.repair} />}
             <Stats>
               {COUNTS.map(([field, label, definition]) => (
                 <Stat key={field} label={label} definition={definition} value={formatNumber(diff[field])} />

@@ -72,9 +72,10 @@ function ReplayList(): VNode {
 }
 
 function StartDialog({ onClose }: { onClose: () => void }): VNode {
-  async function start({ name, minutes, from, to }: Record<string, string>): Promise<void> {
+  async function start({ name, minutes, ...texts }: Record<string, string>): Promise<void> {
     const longest_duration_s = minutes ? Number(minutes) * 60 : undefined;
-    const query = { name: name || undefined, longest_duration_s, from: from || undefined, to: to || undefined };
+    const given = Object.fromEntries(Object.entries(texts).filter(([, text]) => text));
+    const query = { name: name || undefined, longest_duration_s, ...given };
     setParams({ replay: (await request('post', '/api/v1/ops/replays', { query })).name });
   }
 
@@ -94,6 +95,23 @@ function StartDialog({ onClose }: { onClose: () => void }): VNode {
         >
           <NumberInput name="minutes" isInteger min={1} max={480} />
         </Field>
+        <details>
+          <summary>Repair stored events</summary>
+          <div class="stack">
+            <Field label="Transform" hint="A Python file in the processors' folder of algorithms, without .py.">
+              <input name="repair" />
+            </Field>
+            <Field label="Events since" hint="The events' own time, such as 2026-03-02T00:00:00Z.">
+              <input name="repair_from" />
+            </Field>
+            <Field label="Events before">
+              <input name="repair_to" />
+            </Field>
+            <Field label="Only this tenant" hint="Leave it empty for all tenants.">
+              <input name="repair_tenant" />
+            </Field>
+          </div>
+        </details>
         <details>
           <summary>Replay only a part</summary>
           <div class="stack">

@@ -24,6 +24,8 @@ export function describeState(replay: Replay): [label: string, tone: Tone, expla
   if (replay.state === 'refused') return ['Rejected', 'bad', 'Discard it and start another one.'];
   if (replay.state === 'discarding') return ['Discarding', 'neutral', 'Its data is being deleted.'];
   if (replay.error) return ['Blocked', 'bad', ''];
+  if (replay.state === 'requested' && replay.repair && !replay.repair.version)
+    return ['Repairing', 'accent', `${formatCount(replay.repair.checked, 'event')} checked so far.`];
   if (replay.state === 'requested') return ['Starting', 'accent', 'It is waiting for a processor.'];
   if (replay.is_rolled_back)
     return [

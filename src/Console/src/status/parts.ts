@@ -52,6 +52,7 @@ export function partOf({ cause, subject }: Problem): PartId | undefined {
     'events-influx': 'events-influx',
     analysis: 'analysis',
     'results-postgres': 'analysis',
+    mapping: 'processors',
     failures: 'processors',
   };
   const causes: Record<string, PartId> = {

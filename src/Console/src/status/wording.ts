@@ -43,6 +43,8 @@ function effectOf(subject: string, overview: Overview): Effect {
     case 'analysis':
     case 'results-postgres':
       return aside(t("Analysis jobs don't finish."), t('Schedules get no results, so they raise no new alerts.'));
+    case 'mapping':
+      return aside(t('Records of mapped topics wait in Kafka.'));
     case 'schedules':
       return aside(t("Schedules don't run, so they raise no new alerts."));
     case 'engine':

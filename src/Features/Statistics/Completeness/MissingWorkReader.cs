@@ -90,8 +90,11 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
             WHERE consumer = '{MappedDeadLetters.Consumer}' AND closed_at IS NULL AND (tenant = $1::text) IS NOT FALSE
                 AND (failed_first >= $2::timestamptz) IS NOT FALSE
             """;
-        var count = await CountDeadLettersAsync(scope, cancellationToken)
-            + await database.Command(mappedSql, scope.Tenant, scope.Query?.Edges[0].AddDays(-1)).SingleAsync<long>(cancellationToken);
+        var count =
+            await CountDeadLettersAsync(scope, cancellationToken)
+            + await database
+                .Command(mappedSql, scope.Tenant, scope.Query?.Edges[0].AddDays(-1))
+                .SingleAsync<long>(cancellationToken);
         if (count == 0)
             return null;
         var total = await database.Command(totalSql, scope.Tenant).SingleAsync<long>(cancellationToken);

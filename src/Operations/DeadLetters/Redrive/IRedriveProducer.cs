@@ -19,7 +19,11 @@ interface IRedriveProducer
 interface IMappedRedriver
 {
     /// <returns>One outcome for each dead letter, in order.</returns>
-    Task<List<DeadLetterOutcome>> RedriveAsync(IReadOnlyList<StoredDeadLetter> deadLetters, bool isDryRun, CancellationToken cancellationToken);
+    Task<List<DeadLetterOutcome>> RedriveAsync(
+        IReadOnlyList<StoredDeadLetter> deadLetters,
+        bool isDryRun,
+        CancellationToken cancellationToken
+    );
 }
 
 /// <param name="Partition">Null if the key selects the partition.</param>

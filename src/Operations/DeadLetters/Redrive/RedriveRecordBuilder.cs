@@ -81,9 +81,10 @@ sealed class RedriveRecordBuilder(string topic, EventPatch? patch, bool allowPoi
             _ when deadLetter.Unreadable is { } error => error,
             Analysis =>
                 "The analysis job has ended and cannot run again with the same id. Submit it with another request_id.",
-            MappedDeadLetters.Consumer => patch is not null ? "The record is from a mapped topic. Change its transform instead of using a patch."
-                : deadLetter is { ClosedAt: not null, Discarded: false } ? "The record is already mapped."
-                : null,
+            MappedDeadLetters.Consumer => patch is not null
+                ? "The record is from a mapped topic. Change its transform instead of using a patch."
+            : deadLetter is { ClosedAt: not null, Discarded: false } ? "The record is already mapped."
+            : null,
             not (EventsPostgres or EventsInflux) =>
                 $"Only events can be redriven, and {deadLetter.Consumer} does not consume events.",
             EventsInflux when patch is not null =>

@@ -66,7 +66,8 @@ sealed class Redriver(
         foreach (var (deadLetter, record, rejection) in built)
             outcomes.Add(
                 record is null
-                    ? remapped.GetValueOrDefault(deadLetter.Position) ?? DeadLetterOutcome.Rejected(deadLetter, rejection!)
+                    ? remapped.GetValueOrDefault(deadLetter.Position)
+                        ?? DeadLetterOutcome.Rejected(deadLetter, rejection!)
                     : await forecast.PredictAsync(deadLetter, record, cancellationToken)
             );
         return outcomes;
@@ -79,7 +80,10 @@ sealed class Redriver(
         CancellationToken cancellationToken
     ) =>
         built.FindAll(b => b is { Record: null, Rejection: null }).ConvertAll(b => b.DeadLetter) is [_, ..] unmapped
-            ? unmapped.Select(d => d.Position).Zip(await mapped.RedriveAsync(unmapped, isDryRun, cancellationToken)).ToDictionary()
+            ? unmapped
+                .Select(d => d.Position)
+                .Zip(await mapped.RedriveAsync(unmapped, isDryRun, cancellationToken))
+                .ToDictionary()
             : [];
 
     List<(StoredDeadLetter DeadLetter, RedriveRecord? Record, string? Rejection)> Build(

@@ -52,7 +52,10 @@ static class DeadLetterErasure
                 continue;
             if (
                 isMapped
-                    ? MappedDeadLetters.Mentions(MappedDeadLetters.GetText(recordKey, value, headers.Select(h => h.Value), row.Message), request)
+                    ? MappedDeadLetters.Mentions(
+                        MappedDeadLetters.GetText(recordKey, value, headers.Select(h => h.Value), row.Message),
+                        request
+                    )
                     : BelongsTo(user, quoted, owner, reason, value)
             )
             {

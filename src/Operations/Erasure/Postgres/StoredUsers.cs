@@ -50,7 +50,11 @@ sealed class StoredUsers(NpgsqlConnection session, DataCatalog catalog, string r
             if (deadLetter.Unreadable is { } error)
                 throw new DecryptionException(error);
             if (deadLetter.Consumer == MappedDeadLetters.Consumer)
-                foreach (var id in MappedDeadLetters.ListPossibleIds(MappedDeadLetters.GetText(DeadLetterRow.ToDeadLetter(deadLetter))))
+                foreach (
+                    var id in MappedDeadLetters.ListPossibleIds(
+                        MappedDeadLetters.GetText(DeadLetterRow.ToDeadLetter(deadLetter))
+                    )
+                )
                     yield return id;
             if (DeadLetterUser.From(deadLetter).UserId is { } user)
                 yield return user;

@@ -1,7 +1,7 @@
-using Pipeline.Sinks.Postgres.Schema.Declarations;
-using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Operations.Replays.History;
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Sinks.Postgres.Schema;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Operations.Replays.Diff;
 
@@ -100,9 +100,13 @@ sealed class RevisionDiffReader(NpgsqlDataSource database, DataCatalog? catalog 
                     : [],
             DifferingTasks = tasks.Differing,
             PendingTasks = tasks.Pending,
-            Repair = withChanges && replay.Repair is not null
-                ? await new RepairDiffReader(session, replay.Revision, live).ReadAsync(catalog?.Steps<IClosedMonths>() ?? [], cancellationToken)
-                : null,
+            Repair =
+                withChanges && replay.Repair is not null
+                    ? await new RepairDiffReader(session, replay.Revision, live).ReadAsync(
+                        catalog?.Steps<IClosedMonths>() ?? [],
+                        cancellationToken
+                    )
+                    : null,
         };
     }
 

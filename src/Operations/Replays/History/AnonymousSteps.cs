@@ -1,7 +1,7 @@
-using Pipeline.Sinks.Postgres.Events.Ledger;
-using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Operations.Erasure.Postgres;
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
+using Pipeline.Sinks.Postgres.Events.Ledger;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Operations.Replays.History;
@@ -36,20 +36,23 @@ static class AnonymousSteps
         $$"""SELECT DISTINCT tenant, project_id, task_id FROM {1}.task_steps s WHERE user_id IS NULL AND {{IsUnknown}}""";
 
     /// <summary>The lock on table offsets excludes the revision's follower and writers.</summary>
-    static string Copy(bool haveOtherRepairs) => $$"""
-        LOCK TABLE {0}.offsets IN EXCLUSIVE MODE;
-        SET LOCAL search_path = {0}, pg_catalog;
-        CREATE TEMPORARY TABLE outdated_tasks ON COMMIT DROP AS {{(haveOtherRepairs ? OutdatedWithOtherRepairs : Outdated)}};
-        ANALYZE outdated_tasks;
-        INSERT INTO task_steps ({{Steps}}) SELECT {{Steps}} FROM {1}.task_steps s
-            JOIN outdated_tasks USING (tenant, project_id, task_id)
-            WHERE user_id IS NULL AND {{(haveOtherRepairs ? IsUnknown : "true")}}
-        ON CONFLICT (task_id, project_id, tenant, occurred_at, event_id) DO UPDATE
-            SET user_id = NULL, who = excluded.who, assignee = excluded.assignee;
-        DELETE FROM task_marks WHERE user_id < chr(2) AND (tenant, project_id, task_id) IN (TABLE outdated_tasks);
-        INSERT INTO task_marks ({{Marks}}) SELECT {{Marks}} FROM {1}.task_marks
-            JOIN outdated_tasks USING (tenant, project_id, task_id) WHERE user_id < chr(2)
-        """;
+    static string Copy(bool haveOtherRepairs) =>
+        $$"""
+            LOCK TABLE {0}.offsets IN EXCLUSIVE MODE;
+            SET LOCAL search_path = {0}, pg_catalog;
+            CREATE TEMPORARY TABLE outdated_tasks ON COMMIT DROP AS {{(
+                haveOtherRepairs ? OutdatedWithOtherRepairs : Outdated
+            )}};
+            ANALYZE outdated_tasks;
+            INSERT INTO task_steps ({{Steps}}) SELECT {{Steps}} FROM {1}.task_steps s
+                JOIN outdated_tasks USING (tenant, project_id, task_id)
+                WHERE user_id IS NULL AND {{(haveOtherRepairs ? IsUnknown : "true")}}
+            ON CONFLICT (task_id, project_id, tenant, occurred_at, event_id) DO UPDATE
+                SET user_id = NULL, who = excluded.who, assignee = excluded.assignee;
+            DELETE FROM task_marks WHERE user_id < chr(2) AND (tenant, project_id, task_id) IN (TABLE outdated_tasks);
+            INSERT INTO task_marks ({{Marks}}) SELECT {{Marks}} FROM {1}.task_marks
+                JOIN outdated_tasks USING (tenant, project_id, task_id) WHERE user_id < chr(2)
+            """;
 
     /// <summary>
     /// Copies what the revision lacks, and rebuilds the affected tasks. Repeating it changes nothing.

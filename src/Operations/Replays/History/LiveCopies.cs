@@ -74,7 +74,11 @@ sealed class LiveCopies(NpgsqlDataSource database)
         foreach (var row in batch.Events)
         {
             row.IsLaterCopy = later.Contains(row.Offset) && !deadLetters.ContainsKey(row.Offset);
-            if (redacted.Contains(row.Offset) && row is { IsLaterCopy: false, IsRepaired: false } && !conflicts.Contains(row.Offset))
+            if (
+                redacted.Contains(row.Offset)
+                && row is { IsLaterCopy: false, IsRepaired: false }
+                && !conflicts.Contains(row.Offset)
+            )
                 row.Redact(Assignees.Remove([.. row.Value], _ => true) ?? row.Value);
             // A redrive that fails gets no dead letter of its own: the original one stays open.
             if (

@@ -72,10 +72,11 @@ sealed class ReplayPlanner(IConfiguredTopics topics, ITopicCatalog catalog, Stor
                 return true;
         foreach (var (topic, stored) in current)
             if (
-                (replay.Repair is not null && stored.FirstOffset < stored.NextOffset
+                (
+                    replay.Repair is not null && stored.FirstOffset < stored.NextOffset
                     || stored.FirstOffset < await records.Repairs.ReadEndAsync("pipeline", stored, cancellationToken)
-                    || stored.FirstOffset < (await catalog.ReadExtentAsync(topic, stored.Partition)).Start)
-                && await records.MayLackRowsAsync(stored, rowsFrom, cancellationToken)
+                    || stored.FirstOffset < (await catalog.ReadExtentAsync(topic, stored.Partition)).Start
+                ) && await records.MayLackRowsAsync(stored, rowsFrom, cancellationToken)
             )
                 return true;
         return false;

@@ -1,5 +1,5 @@
-using Pipeline.Operations.Replays.Repairs;
 using System.Data;
+using Pipeline.Operations.Replays.Repairs;
 using Pipeline.Operations.Retention;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Offsets;

@@ -11,9 +11,9 @@ sealed record Repair(
     DateTime From,
     DateTime To,
     string? Tenant,
-    long Checked = 0,
-    long Changed = 0,
-    string? Version = null
+    long Checked,
+    long Changed,
+    string? Version
 )
 {
     /// <param name="rowsFrom">Retention has dropped the rows that were logged before this time.</param>

@@ -35,7 +35,14 @@ sealed record RepairedField(string? Field, string Tenant, string ProjectId, stri
 /// <param name="Field">Null for a dropped event, whose <paramref name="Before"/> is its data.</param>
 /// <param name="Before">The field's JSON, cut after 200 characters. Null if the field is missing.</param>
 /// <param name="After">The field's JSON after the repair.</param>
-sealed record RepairExample(string? Field, Guid EventId, string EventType, DateTime Timestamp, string? Before, string? After);
+sealed record RepairExample(
+    string? Field,
+    Guid EventId,
+    string EventType,
+    DateTime Timestamp,
+    string? Before,
+    string? After
+);
 
 /// <param name="Month">Such as 2026-09.</param>
 sealed record RepairedMonth(string Tenant, string Month, long Events);
@@ -78,7 +85,10 @@ sealed class RepairDiffReader(NpgsqlConnection session, string revision, string 
     /// <returns>Null if the replay has no repair, or has been live.</returns>
     public async Task<RepairDiff?> ReadAsync(IEnumerable<IClosedMonths> features, CancellationToken cancellationToken)
     {
-        if (await Query(Totals).ToListAsync<(long, long, long, long)>(cancellationToken) is not [var (changed, dropped, later, earlier)])
+        if (
+            await Query(Totals).ToListAsync<(long, long, long, long)>(cancellationToken)
+            is not [var (changed, dropped, later, earlier)]
+        )
             return null;
         var fields = await Query(Fields).ToListAsync<RepairedField>(cancellationToken);
         List<RepairExample> examples = [];
@@ -109,7 +119,14 @@ sealed class RepairDiffReader(NpgsqlConnection session, string revision, string 
     {
         var type = EventTypes.Peek(row.Before).Name();
         var before = field == "tool" && row.Tool is not null ? $"\"{row.Tool}\"" : Find(row.Before, field ?? "data");
-        return new(field, row.EventId, type, row.OccurredAt, before, row.After is null ? null : Find(row.After, field!));
+        return new(
+            field,
+            row.EventId,
+            type,
+            row.OccurredAt,
+            before,
+            row.After is null ? null : Find(row.After, field!)
+        );
     }
 
     static string? Find(byte[] value, string field)
@@ -121,7 +138,9 @@ sealed class RepairDiffReader(NpgsqlConnection session, string revision, string 
         foreach (var name in field.Split('.', 2))
             if (found.ValueKind != JsonValueKind.Object || !found.TryGetProperty(name, out found))
                 return null;
-        return found.GetRawText() is var text && text.Length > 200 ? $"{string.Concat(text.EnumerateRunes().Take(200))}…" : text;
+        return found.GetRawText() is var text && text.Length > 200
+            ? $"{string.Concat(text.EnumerateRunes().Take(200))}…"
+            : text;
     }
 
     sealed record Row(Guid EventId, DateTime OccurredAt, string? Tool, byte[] Before, byte[]? After);

@@ -9,7 +9,8 @@ namespace Pipeline.Operations.Replays.Repairs;
 static class RepairSql
 {
     /// <summary>A table expression for the end offsets of the repair in row <c>r</c> of <c>control.replays</c>.</summary>
-    public const string Ends = "jsonb_to_recordset(r.repair_ends) AS ends (topic_id text, partition int, next_offset bigint)";
+    public const string Ends =
+        "jsonb_to_recordset(r.repair_ends) AS ends (topic_id text, partition int, next_offset bigint)";
 
     /// <summary>A condition: the two revisions have had different repairs.</summary>
     public const string Differ = """

@@ -25,7 +25,11 @@ sealed class RepairedRecords(NpgsqlDataSource database)
     /// <returns>The offset before which Kafka's records may differ from the rows. 0 without repairs.</returns>
     public Task<long> ReadEndAsync(string schema, StoredPartition stored, CancellationToken cancellationToken) =>
         database
-            .Command($"SELECT coalesce(max(end_offset), 0) FROM {schema}.repairs WHERE {OfPartition}", stored.TopicId, stored.Partition)
+            .Command(
+                $"SELECT coalesce(max(end_offset), 0) FROM {schema}.repairs WHERE {OfPartition}",
+                stored.TopicId,
+                stored.Partition
+            )
             .SingleAsync<long>(cancellationToken);
 
     /// <summary>Applies the replay's own changes, and marks the records that any repair has changed.</summary>
@@ -42,7 +46,11 @@ sealed class RepairedRecords(NpgsqlDataSource database)
         object[] range = [stored.TopicId, stored.Partition, records[0].Offset, records[^1].Offset];
         var changes = replay.Repair is null
             ? []
-            : (await database.Command(Changes, [.. range, replay.Revision]).ToListAsync<(long, byte[]?)>(cancellationToken)).ToDictionary();
+            : (
+                await database
+                    .Command(Changes, [.. range, replay.Revision])
+                    .ToListAsync<(long, byte[]?)>(cancellationToken)
+            ).ToDictionary();
         HashSet<long> earlier =
             records[0].Offset < await ReadEndAsync("pipeline", stored, cancellationToken)
                 ? [.. await database.Command(RepairedEarlier, range).ToListAsync<long>(cancellationToken)]

@@ -1,5 +1,5 @@
-using Pipeline.Analysis.Transforms;
 using Confluent.Kafka;
+using Pipeline.Analysis.Transforms;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Resilience;
 using Pipeline.Processors.Retries.RabbitMq;

@@ -35,7 +35,7 @@ static partial class SinkTables
         };
 
     static TableDeclaration Repairs =>
-        new("revision.repairs", TableKind.Decision, "The range of each repair, and its end in each partition")
+        new("revision.repairs", TableKind.State, "The range of each repair, and its end in each partition")
         {
             Replay = ReplayRule.InCode("Copied at the start"),
         };

@@ -3,6 +3,7 @@ using Pipeline.Features.Imports.Undo;
 using Pipeline.Operations.Replays;
 using Pipeline.Oracle;
 using Pipeline.Processors.Tests.Replays;
+using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Imports.Undo;
 

@@ -74,7 +74,11 @@ sealed class DuplicateDetector
             var first = _firstByKey[row.Key];
             var isDuplicate = _known.TryGetValue(row.Key, out var known)
                 ? IsDuplicate(row, known.Digest, known.Value.AsSegment())
-                : IsDuplicate(row, first.Digest, first.IsErased || first.IsRedacted || first.IsRepaired ? default : first.Value);
+                : IsDuplicate(
+                    row,
+                    first.Digest,
+                    first.IsErased || first.IsRedacted || first.IsRepaired ? default : first.Value
+                );
             (isDuplicate ? duplicates : conflicting).Add(row);
         }
         // A replay's ledger starts with the ids of erased events. Count those events as dropped, not as duplicates.

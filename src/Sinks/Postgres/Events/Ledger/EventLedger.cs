@@ -103,7 +103,12 @@ sealed class EventLedger
         buffer.WriteTimestamp(row.LoggedAtUs);
         buffer.WriteInt(row.LogId);
         buffer.WriteText(row.Tenant);
-        buffer.WriteBytes(row.IsErased ? [] : row.IsRepaired ? RepairMarkers.Changed : row.IsRedacted ? [] : row.Digest);
+        buffer.WriteBytes(
+            row.IsErased ? []
+            : row.IsRepaired ? RepairMarkers.Changed
+            : row.IsRedacted ? []
+            : row.Digest
+        );
     }
 
     static async Task LoadKnownEventsAsync(

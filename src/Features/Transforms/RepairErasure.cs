@@ -1,7 +1,7 @@
 using Pipeline.Operations.Erasure;
 using Pipeline.Sinks.Redaction;
 
-namespace Pipeline.Operations.Replays.Repairs;
+namespace Pipeline.Features.Transforms;
 
 /// <summary>Removes an erased assignee from other people's changed events. The declaration deletes the user's own.</summary>
 sealed class RepairErasure : IErasureStep
@@ -15,14 +15,26 @@ sealed class RepairErasure : IErasureStep
         UPDATE control.repair_changes SET value = $5 WHERE (revision, topic_id, partition, "offset") = ($1, $2, $3, $4)
         """;
 
-    public async Task AfterEventsAsync(NpgsqlDataSource database, ErasureRequest request, CancellationToken cancellationToken)
+    public async Task AfterEventsAsync(
+        NpgsqlDataSource database,
+        ErasureRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var ids = request.PerSpelling.Select(spelling => IdText.Normal(spelling.UserId)).ToHashSet();
-        var select = database.Command(Select, request.Tenant, request.ReceivedUntil, request.OccurredFrom, request.OccurredTo);
+        var select = database.Command(
+            Select,
+            request.Tenant,
+            request.ReceivedUntil,
+            request.OccurredFrom,
+            request.OccurredTo
+        );
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await foreach (var row in select.StreamAsync<Row>(cancellationToken))
             if (Assignees.Remove(row.Value, id => ids.Contains(IdText.Normal(id))) is { } value)
-                await session.Command(Update, row.Revision, row.TopicId, row.Partition, row.Offset, value).RunAsync(cancellationToken);
+                await session
+                    .Command(Update, row.Revision, row.TopicId, row.Partition, row.Offset, value)
+                    .RunAsync(cancellationToken);
     }
 
     sealed record Row(string Revision, string TopicId, int Partition, long Offset, byte[] Value);

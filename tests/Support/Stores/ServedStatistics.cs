@@ -12,10 +12,10 @@ using Pipeline.Operations.DeadLetters;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Queries;
 
-namespace Pipeline.Processors.Tests.Replays;
+namespace Pipeline.Support;
 
 /// <summary>What the readers behind the statistics API return for July and August 2026, one line per result.</summary>
-static class ServedStatistics
+public static class ServedStatistics
 {
     const string Tenant = Topics.DefaultTenant;
 
