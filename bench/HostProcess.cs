@@ -29,6 +29,7 @@ sealed partial class HostProcess : IAsyncDisposable
     public static string FindBuild(string clone, string project) =>
         Directory.GetDirectories($"{clone}/src/{project}/bin/Release").Max()!;
 
+    /// <param name="configuration">A file in the toolbox, or the full path of one for Redpanda Connect.</param>
     /// <param name="overrides">Changes to a configuration of Redpanda Connect, each as <c>path=value</c>.</param>
     public static HostProcess? Peer(
         Servers servers,
@@ -40,12 +41,18 @@ sealed partial class HostProcess : IAsyncDisposable
         if (servers.Toolbox is null)
             return null;
         var folder = Path.Combine(servers.Toolbox, "peers");
-        if (overrides is [])
+        if (overrides is [] && !Path.IsPathRooted(configuration))
             return new HostProcess($"{folder}/peer", ["run", configuration], settings);
         const string Script = "exec \"$(\"$0\" path redpanda-connect)\" run \"$@\"";
         return new HostProcess(
             "sh",
-            ["-c", Script, $"{folder}/peer", .. overrides.Select(o => $"--set={o}"), $"{folder}/{configuration}"],
+            [
+                "-c",
+                Script,
+                $"{folder}/peer",
+                .. overrides.Select(o => $"--set={o}"),
+                Path.Combine(folder, configuration),
+            ],
             settings
         );
     }

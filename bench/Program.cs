@@ -4,6 +4,7 @@ using Pipeline.Benchmarks.EventQueries;
 using Pipeline.Benchmarks.Labels;
 using Pipeline.Benchmarks.Latency;
 using Pipeline.Benchmarks.Postgres;
+using Pipeline.Benchmarks.Transforms;
 
 string? After(string option) =>
     Array.IndexOf(args, option) is >= 0 and var at && at + 1 < args.Length ? args[at + 1] : null;
@@ -33,6 +34,8 @@ var known = new Dictionary<string, Func<Task>>
     ["event-cost"] = WithServers(EventCostBenchmark.RunAsync),
     ["instrumentation"] = WithServers(InstrumentationBenchmark.RunAsync),
     ["replay"] = WithServers(ReplayBenchmark.RunAsync),
+    ["mapping"] = WithServers(MappingBenchmark.RunAsync),
+    ["repair"] = WithServers(RepairBenchmark.RunAsync),
     ["undo"] = WithServers(UndoBenchmark.RunAsync),
     ["close-month"] = WithServers(ClosingBenchmark.RunAsync),
     ["hand-over"] = WithServers(HandOverBenchmark.RunAsync),

@@ -116,7 +116,7 @@ static class ReplayBenchmark
     }
 
     /// <returns>The seconds until the states and times of all tasks were final.</returns>
-    static async Task<double> WaitForTasksAsync(BenchDatabase database, string revision)
+    public static async Task<double> WaitForTasksAsync(BenchDatabase database, string revision)
     {
         var clock = Stopwatch.StartNew();
         var pending = $"""

@@ -40,6 +40,19 @@ static class StoreCpu
     public static double? OfProcess(int? process) =>
         process is { } id && Fields(id) is { Count: > 15 } fields ? Sum(fields, 11, 12) / TicksPerSecond : null;
 
+    /// <summary>The time of a process and all its descendants, including those that have exited.</summary>
+    public static double OfProcessTree(int process)
+    {
+        var children = Directory
+            .EnumerateDirectories("/proc")
+            .Select(folder => int.TryParse(Path.GetFileName(folder), out var id) ? (Id: id, Stat: Fields(id)) : (0, []))
+            .Where(p => p.Stat.Count > 15)
+            .ToLookup(p => int.Parse(p.Stat[1], CultureInfo.InvariantCulture));
+        double Ticks(int id, List<string> stat) =>
+            Sum(stat, 11, 12, 13, 14) + children[id].Sum(child => Ticks(child.Id, child.Stat));
+        return Ticks(process, Fields(process)) / TicksPerSecond;
+    }
+
     /// <summary>What all processors of this machine have worked, whoever for.</summary>
     public static double OfMachine()
     {
