@@ -102,6 +102,10 @@ static class Faults
             new KilledAtRandomWithJobs(),
             new IngestKilledWithJobs(),
             new PythonKilledWithJobs(),
+            new KilledAtRandomWithMapping(),
+            new PythonKilledWithMapping(),
+            new BrokerKilledWithMapping(),
+            new PostgresRestoredWithMapping(),
         ];
 
     public static Fault Named(string name) => All.Single(f => f.Name == name);

@@ -125,13 +125,16 @@ sealed class PostgresRestored() : RestoreFault("PostgreSQL restored from an earl
     public override IReadOnlyList<FaultSignal> Signals =>
         [.. FaultSignal.Down(FaultSignal.Processors, "postgres"), .. FaultSignal.Fails("postgres")];
 
-    public override async Task InjectAsync(FaultRun run)
+    public override Task InjectAsync(FaultRun run) => RestoreAsync(run, () => StoreNewEventsAsync(run, "after-copy"));
+
+    /// <summary>Leaves the server stopped, with its files from before <paramref name="afterCopy"/>.</summary>
+    public static async Task RestoreAsync(FaultRun run, Func<Task> afterCopy)
     {
         var folder = await run.Database.ValueAsync<string>("SHOW data_directory");
         await run.Postgres.StopAsync(OwnProcess.SigInt);
         await OwnProcess.RunAsync("cp", "-a", folder, $"{folder}.copy");
         await run.Postgres.EnsureRunningAsync();
-        await StoreNewEventsAsync(run, "after-copy");
+        await afterCopy();
         await run.Postgres.StopAsync();
         run.MarkFaultStarted();
         Directory.Delete(folder, recursive: true);
