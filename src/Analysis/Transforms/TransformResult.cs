@@ -36,7 +36,8 @@ readonly record struct TransformInput(ReadOnlyMemory<byte> Record, ReadOnlyMemor
 sealed record TransformError(string Type, string Message, int? Line = null)
 {
     public const string InvalidRecord = "InvalidRecord",
-        InvalidEvent = "InvalidEvent";
+        InvalidEvent = "InvalidEvent",
+        TooLarge = "TooLarge";
 
     /// <summary>The error without anything from the record.</summary>
     [JsonIgnore]

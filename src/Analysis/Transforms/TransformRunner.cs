@@ -175,13 +175,25 @@ sealed class TransformRunner(PythonEngine python, PythonOptions options, TimePro
             while (results.Count < indexes[next])
                 results.Add(new(default, Check(inputs[results.Count], out _)));
             var line = lines.AsMemory(range);
-            results.Add(
-                line.Span is [(byte)'!', .. var error]
-                    ? new(default, JsonSerializer.Deserialize<TransformError>(error, JsonSerializerOptions.Web))
-                    : new(line)
-            );
+            results.Add(line.Span is [(byte)'!', .. var error] ? new(default, ReadError(error)) : new(line));
             if (++next == indexes.Count)
                 break;
+        }
+    }
+
+    /// <summary>A function can disturb the runtime that writes the line.</summary>
+    static TransformError ReadError(ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            return
+                JsonSerializer.Deserialize<TransformError>(json, JsonSerializerOptions.Web) is { Type: not null } error
+                ? error
+                : throw new JsonException();
+        }
+        catch (JsonException)
+        {
+            return new("Crash", "The worker's result is unreadable.");
         }
     }
 

@@ -44,7 +44,7 @@ static class TrafficRuleCommands
     {
         var consumer = new Argument<string>("CONSUMER")
         {
-            Description = "events-postgres, events-influx, analysis or results-postgres",
+            Description = "events-postgres, events-influx, analysis, results-postgres or mapping",
         };
         var pause = new Command(
             "pause",

@@ -1,11 +1,12 @@
 namespace Pipeline.Cli.Commands;
 
-/// <summary><c>pipeline transforms try</c>: shows what a transform does with some records.</summary>
+/// <summary><c>pipeline transforms</c>.</summary>
 static class TransformCommands
 {
     const int FileBytesMax = 8 << 20;
 
-    static readonly Argument<string> Name = new("NAME") { Description = "The name of the Python file, without .py" };
+    static readonly Argument<string> Name = new("NAME") { Description = "The name of the Python file, without .py" },
+        MappedTopic = new("TOPIC") { Description = "The topic's name" };
 
     static readonly Option<string> RecordFile =
             new("--file") { Description = "Map the JSON records of this file, of at most 8 MiB" },
@@ -28,10 +29,30 @@ static class TransformCommands
             Arguments = { Name },
             Options = { RecordFile, Topic, Stored, From, To, EventId, Tenant, Limit, IngestApi.Url, Listing.Json },
         };
+        var forget = new Command(
+            "forget",
+            "Stops counting the backlog of a topic that no processor maps any more. Example: pipeline transforms forget orders"
+        )
+        {
+            Arguments = { MappedTopic },
+            Options = { IngestApi.Url, Listing.Json },
+        };
         return new("transforms", "Tries the Python functions that map your own topics or repair stored events")
         {
             trial.WithApiAction(TryAsync),
+            forget.WithApiAction(ForgetAsync),
         };
+    }
+
+    static async Task<int> ForgetAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
+    {
+        var topic = Uri.EscapeDataString(parsed.GetValue(MappedTopic)!);
+        var response = await api.DeleteAsync($"api/v1/ops/mapped-topics/{topic}", cancellationToken);
+        if (parsed.GetValue(Listing.Json))
+            Listing.Write(response);
+        else
+            Console.WriteLine($"The backlog of {topic} no longer counts, unless a processor maps it again.");
+        return CommandLine.Success;
     }
 
     static async Task<int> TryAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)

@@ -22,12 +22,18 @@ sealed record MappingFailure(EventFault Fault, TransformError Error);
 /// <param name="erasures">The events that these cover are left out.</param>
 sealed class EventMapper(string topic, string tenant, PrivacyRules privacy, Tombstones erasures, DateTimeOffset now)
 {
+    /// <summary>Room for an event's key and header, and for Kafka's framing.</summary>
+    const int OverheadBytes = 1024;
+
     static ReadOnlySpan<byte> IdField => "{\"event_id\":"u8;
 
     readonly JsonRedactor? _redactor = privacy.IsEnabled ? privacy.CreateRedactor(tenant) : null;
     readonly long _nowMs = now.ToUnixTimeMilliseconds();
     (long ReceivedMs, byte[]? Bytes) _header;
     ParsedEvent _parsed;
+
+    /// <summary>The events topic's limit. An event that could exceed it would block its partition.</summary>
+    public long? BatchBytesMax { get; init; }
 
     /// <summary>Removes the frame of a schema registry.</summary>
     public static ReadOnlyMemory<byte> Unframe(ReadOnlyMemory<byte> value) =>
@@ -69,8 +75,19 @@ sealed class EventMapper(string topic, string tenant, PrivacyRules privacy, Tomb
     /// <summary>Replaces the id, which the worker puts first. An id of another type stays, and fails validation.</summary>
     byte[] WithId(ReadOnlySpan<byte> text, in MappedRecord record, int index)
     {
-        var reader = new Utf8JsonReader(text[IdField.Length..], isFinalBlock: false, default);
-        reader.Read();
+        var reader = new Utf8JsonReader(
+            text.StartsWith(IdField) ? text[IdField.Length..] : [],
+            isFinalBlock: false,
+            default
+        );
+        try
+        {
+            reader.Read();
+        }
+        catch (JsonException)
+        {
+            return [.. text];
+        }
         var own = reader.TokenType is JsonTokenType.String or JsonTokenType.Number
             ? reader.ValueSpan.Trim(" "u8)
             : default;
@@ -90,24 +107,43 @@ sealed class EventMapper(string topic, string tenant, PrivacyRules privacy, Tomb
     MappingFailure? Add(in MappedRecord record, byte[] value, List<MappedEvent> events)
     {
         var fault = EventParser.Parse(value, ref _parsed);
-        if (!fault.Exists && _redactor is not null)
-            fault = EventParser.Parse(value = _redactor.Write(value), ref _parsed);
         if (!fault.Exists && !OccurredAt.TryCorrect(_parsed.TimestampUs, 0, _nowMs * 1000, out _, out _))
             fault = new(FaultReason.TimestampOutOfRange, "timestamp");
         if (fault.Exists)
-            return new(fault, new(TransformError.InvalidEvent, FaultDetail.OfRecord(fault, value)));
+            return Invalid(fault, value);
         // If the record's time is long before the event's, its producer has set it wrongly.
         var receivedMs = ReceivedMs(record.TimeMs);
         if (!OccurredAt.TryCorrect(_parsed.TimestampUs, 0, receivedMs * 1000, out _, out _))
             receivedMs = ReceivedMs(_parsed.TimestampUs / 1000);
-        Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
-        JsonStrings.TryDecodeKey(_parsed.UserId, _parsed.Text(value), scratch, out var user);
-        if (erasures.WasErased(tenant, user, receivedMs * 1000, _parsed.TimestampUs))
+        // An erasure from before pseudonyms were turned on knows only the original id.
+        if (GetUserUnlessErased(value, receivedMs) is not { } user)
             return null;
+        if (_redactor is not null)
+        {
+            if ((fault = EventParser.Parse(value = _redactor.Write(value), ref _parsed)).Exists)
+                return Invalid(fault, value);
+            if ((user = GetUserUnlessErased(value, receivedMs)) is null)
+                return null;
+        }
+        if (value.Length + OverheadBytes > BatchBytesMax)
+            return new(
+                new(FaultReason.TooLarge),
+                new(TransformError.TooLarge, $"The event may exceed the events topic's limit of {BatchBytesMax} bytes.")
+            );
         if (_header.Bytes is null || _header.ReceivedMs != receivedMs)
             _header = (receivedMs, IngestHeader.ForMapped(receivedMs, tenant).Encode());
-        events.Add(new([.. user], value, _header.Bytes));
+        events.Add(new(user, value, _header.Bytes));
         return null;
+    }
+
+    static MappingFailure Invalid(EventFault fault, byte[] value) =>
+        new(fault, new(TransformError.InvalidEvent, FaultDetail.OfRecord(fault, value)));
+
+    byte[]? GetUserUnlessErased(byte[] value, long receivedMs)
+    {
+        Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
+        JsonStrings.TryDecodeKey(_parsed.UserId, _parsed.Text(value), scratch, out var user);
+        return erasures.WasErased(tenant, user, receivedMs * 1000, _parsed.TimestampUs) ? null : [.. user];
     }
 
     /// <summary>With privacy rules, the dead letter has nothing of the record but its position.</summary>

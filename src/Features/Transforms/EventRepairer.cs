@@ -1,5 +1,6 @@
 using Pipeline.Analysis.Transforms;
 using Pipeline.Hosting.Privacy;
+using Pipeline.Sinks.Postgres.AnnotationTasks;
 
 namespace Pipeline.Features.Transforms;
 
@@ -7,7 +8,14 @@ namespace Pipeline.Features.Transforms;
 /// <param name="Value">The repaired event, or null if it is dropped.</param>
 /// <param name="Fields">The changed fields, such as <c>data.duration</c>.</param>
 /// <param name="NewProjectId">Null unless the project changes.</param>
-sealed record EventChange(RepairRow Row, byte[]? Value, string[] Fields, string? NewProjectId = null);
+/// <param name="NewTaskId">Null unless the event gets another task.</param>
+sealed record EventChange(
+    RepairRow Row,
+    byte[]? Value,
+    string[] Fields,
+    string? NewProjectId = null,
+    string? NewTaskId = null
+);
 
 /// <summary>Compares a transform's result with the stored event, and checks that a repair may make that change.</summary>
 sealed class EventRepairer(PrivacyRules privacy)
@@ -50,7 +58,8 @@ sealed class EventRepairer(PrivacyRules privacy)
         if (error is not null || fields.Count == 0)
             return null;
         var project = fields.Contains("project_id") ? ReadProject(parsed, value) : null;
-        return new(row, value, [.. fields], project);
+        var task = TaskReference.ReadTaskId(parsed, parsed.Text(value), Encoding.UTF8.GetString);
+        return new(row, value, [.. fields], project, task == row.TaskId ? null : task);
     }
 
     static string ReadProject(in ParsedEvent parsed, byte[] value)

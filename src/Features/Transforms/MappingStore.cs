@@ -2,18 +2,16 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Features.Transforms;
 
-/// <param name="IsMapped">False once no processor is configured to map it.</param>
+/// <param name="IsMapped">False once an operator has said that it is no longer mapped.</param>
 sealed record MappedTopic(string Topic, string Tenant, string Transform, bool IsMapped = true);
 
 /// <summary>The mapped topics, and how far each partition is mapped.</summary>
 sealed class MappingStore(NpgsqlDataSource database)
 {
     const string Register = """
-        WITH given AS (SELECT * FROM unnest($1::text[], $2::text[], $3::text[]) AS g (topic, tenant, transform)),
-            ended AS (UPDATE control.mapped_topics SET is_mapped = false
-                WHERE is_mapped AND topic <> ALL ($1) AND seen_at < now() - $4)
-        INSERT INTO control.mapped_topics SELECT now(), true, * FROM given
-        ON CONFLICT (topic) DO UPDATE SET (seen_at, is_mapped, tenant, transform) = (now(), true, excluded.tenant, excluded.transform)
+        INSERT INTO control.mapped_topics SELECT true, * FROM unnest($1::text[], $2::text[], $3::text[])
+        ON CONFLICT (topic) DO UPDATE SET (is_mapped, tenant, transform) = (true, excluded.tenant, excluded.transform)
+        WHERE mapped_topics IS DISTINCT FROM excluded
         """;
 
     const string Incident = """
@@ -45,19 +43,36 @@ sealed class MappingStore(NpgsqlDataSource database)
             .Command("SELECT topic, tenant, transform, is_mapped FROM control.mapped_topics ORDER BY 1")
             .ToListAsync<MappedTopic>(cancellationToken);
 
-    /// <summary>Records this process's topics, and ends the others that no process has recorded for some time.</summary>
-    public Task RegisterAsync(
-        IReadOnlyList<MappedTopic> topics,
-        TimeSpan endedAfter,
+    /// <returns>Null if no processor has ever had the topic.</returns>
+    public async Task<MappedTopic?> ForgetAsync(string topic, CancellationToken cancellationToken) =>
+        (
+            await database
+                .Command(
+                    "UPDATE control.mapped_topics SET is_mapped = false WHERE topic = $1 RETURNING topic, tenant, transform, is_mapped",
+                    topic
+                )
+                .ToListAsync<MappedTopic>(cancellationToken)
+        ).FirstOrDefault();
+
+    /// <summary>The truncations of the topic. From each one's offset, the records of earlier generations are gone.</summary>
+    public Task<List<(string TopicId, int Partition, int Generation, long From)>> ListLossesAsync(
+        string topic,
         CancellationToken cancellationToken
     ) =>
+        database
+            .Command(
+                "SELECT topic_id, partition, generation, from_offset FROM control.incidents WHERE topic = $1 AND generation > 0",
+                topic
+            )
+            .ToListAsync<(string, int, int, long)>(cancellationToken);
+
+    public Task RegisterAsync(IReadOnlyList<MappedTopic> topics, CancellationToken cancellationToken) =>
         database
             .Command(
                 Register,
                 topics.Select(t => t.Topic).ToArray(),
                 topics.Select(t => t.Tenant).ToArray(),
-                topics.Select(t => t.Transform).ToArray(),
-                endedAfter
+                topics.Select(t => t.Transform).ToArray()
             )
             .RunAsync(cancellationToken);
 

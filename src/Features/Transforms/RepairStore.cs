@@ -41,7 +41,7 @@ sealed class RepairStore(NpgsqlDataSource database, Replay replay)
         """
         "offset" bigint, logged_at timestamptz, occurred_at timestamptz, received_at timestamptz, event_id uuid,
         partition integer, revision text, topic_id text, tenant text, user_id text, project_id text, task_id text,
-        new_project_id text, fields text[], value bytea
+        new_project_id text, new_task_id text, fields text[], value bytea
         """
     );
 
@@ -154,6 +154,7 @@ sealed class RepairStore(NpgsqlDataSource database, Replay replay)
                     row.ProjectId,
                     row.TaskId,
                     change.NewProjectId,
+                    change.NewTaskId,
                 ]
         )
             buffer.WriteText(text);

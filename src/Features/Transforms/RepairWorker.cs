@@ -1,6 +1,5 @@
 using Pipeline.Analysis.Python;
 using Pipeline.Analysis.Transforms;
-using Pipeline.Hosting.Privacy;
 using Pipeline.Hosting.Workers;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Reading;
@@ -15,8 +14,7 @@ sealed class RepairWorker(
     [FromKeyedServices(RepairWorker.Sessions)] WorkSessions sessions,
     NpgsqlDataSource database,
     TransformRunner runner,
-    PrivacyRules privacy,
-    PrivacyCheck privacyCheck,
+    IngestSettings ingest,
     WorkPoller poller,
     TimeProvider clock,
     ILogger<RepairWorker> log
@@ -55,7 +53,7 @@ sealed class RepairWorker(
         var store = new RepairStore(database, replay);
         try
         {
-            await privacyCheck.EnsureSameAsIngestAsync(cancellationToken);
+            var repairer = new EventRepairer((await ingest.ReadAsync(cancellationToken)).Privacy);
             runner.EnsureReady();
             var partitions = await store.BeginAsync(cancellationToken);
             var sharedFiles = runner.SharedFilesVersion;
@@ -63,7 +61,7 @@ sealed class RepairWorker(
             await Parallel.ForEachAsync(
                 partitions,
                 new ParallelOptions { MaxDegreeOfParallelism = 3, CancellationToken = cancellationToken },
-                async (partition, token) => await RecordAsync(store, transform, partition, token)
+                async (partition, token) => await RecordAsync(store, repairer, transform, partition, token)
             );
             // Otherwise the next run starts again, so that all changes come from one version.
             if (sharedFiles == runner.SharedFilesVersion)
@@ -102,6 +100,7 @@ sealed class RepairWorker(
 
     async Task RecordAsync(
         RepairStore store,
+        EventRepairer repairer,
         TransformFile transform,
         StoredPartition partition,
         CancellationToken cancellationToken
@@ -117,21 +116,22 @@ sealed class RepairWorker(
             var (rows, next) = await store.ReadAsync(partition, from, cancellationToken);
             var inputs = rows.ConvertAll(row => row.ToInput(transform.TakesMeta));
             var results = (await runner.RunAsync(transform, inputs, cancellationToken)).Results;
-            var changes = Compare(transform, rows, inputs, results);
+            var changes = Compare(repairer, transform, rows, inputs, results);
             if (await store.TryWriteAsync(partition, results.Count, changes, erasures, cancellationToken))
                 from = results.Count < rows.Count ? rows[results.Count].Offset : next;
         }
     }
 
     /// <exception cref="ReplayRejectedException">No erasure covers its message, so that quotes nothing of the event.</exception>
-    List<EventChange> Compare(
+    static List<EventChange> Compare(
+        EventRepairer repairer,
         TransformFile transform,
         List<RepairRow> rows,
         List<TransformInput> inputs,
         List<TransformResult> results
     )
     {
-        var (repairer, changes) = (new EventRepairer(privacy), new List<EventChange>());
+        List<EventChange> changes = [];
         foreach (var (i, result) in results.Index())
             if (repairer.Compare(rows[i], inputs[i], result, out var error) is { } change)
                 changes.Add(change);

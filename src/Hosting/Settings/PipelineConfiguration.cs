@@ -16,6 +16,10 @@ static class PipelineConfiguration
     /// reported at startup, together with those of all other sections.
     /// </summary>
     public static OptionsBuilder<T> AddArea<T>(this IServiceCollection services, string section)
+        where T : class => services.AddAreaOnDemand<T>(section).ValidateOnStart();
+
+    /// <summary>Like <see cref="AddArea"/>, but the settings are validated when they are first used.</summary>
+    public static OptionsBuilder<T> AddAreaOnDemand<T>(this IServiceCollection services, string section)
         where T : class
     {
         var settings = new SettingsSection(section, typeof(T));
@@ -27,8 +31,7 @@ static class PipelineConfiguration
                 p.GetRequiredService<IConfiguration>()
             ))
             .AddOptions<T>()
-            .Configure<IConfiguration>((options, configuration) => settings.Bind(configuration, options))
-            .ValidateOnStart();
+            .Configure<IConfiguration>((options, configuration) => settings.Bind(configuration, options));
     }
 
     /// <summary>Returns warnings for settings that have no effect or probably don't work as intended.</summary>

@@ -10,6 +10,7 @@ sealed class IngestHeartbeat(
     Registration registration,
     TopicBacklog backlog,
     PrivacyRules privacy,
+    KafkaOptions kafka,
     SchemaReady schema,
     TimeProvider clock,
     ILogger<IngestHeartbeat> log
@@ -20,5 +21,6 @@ sealed class IngestHeartbeat(
         {
             AcceptedPerS = backlog.AcceptedPerSecond,
             Privacy = privacy.Digest,
+            EventsTopic = kafka.EventsTopic,
         };
 }

@@ -77,7 +77,7 @@ sealed class StatusReader(
         // Mapped topics come first, so that no record slips between the measurements. An outage must not take twice as long.
         await Task.WhenAny(mapped.WaitAsync(TimeSpan.FromSeconds(1), clock, cancellationToken));
         var reading = await ReadEventTopicsAsync(cancellationToken);
-        return reading with { Status = MappedLag.AddTo(reading.Status, await mapped ?? []) };
+        return reading with { Status = MappedLag.AddTo(reading.Status, await mapped) };
     }
 
     /// <summary>Leaves out the mapped topics, each of which concerns only one tenant.</summary>

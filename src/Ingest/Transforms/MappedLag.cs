@@ -19,9 +19,17 @@ sealed record MappedLag(
     public long? Lag => Error is null ? Partitions.Sum(p => p.Lag) : null;
 
     /// <summary>Counts the records that wait for their transform as events that aren't stored yet.</summary>
-    public static PipelineStatus AddTo(PipelineStatus status, List<MappedLag> topics)
+    /// <param name="topics">Null if they couldn't be read.</param>
+    public static PipelineStatus AddTo(PipelineStatus status, List<MappedLag>? topics)
     {
-        if (topics.Count == 0)
+        if (topics is null && status is { Cause: null, EventsBehind: 0 })
+            return status with
+            {
+                State = StatusBuilder.GetState(null, null, null),
+
+                EventsBehind = null,
+            };
+        if (topics is null or [])
             return status;
         var (lag, isKnown) = (topics.Sum(t => t.Lag ?? 0), topics.TrueForAll(t => t.Error is null));
         var consumer = status.Consumers.FirstOrDefault(c => c.Consumer == MappedDeadLetters.Consumer)

@@ -96,7 +96,7 @@ sealed class MappedLagReader(
                     new(
                         "instances",
                         $"no running processor maps the topic {topic.Topic}",
-                        "start a processor that has the role analysis and this topic in Pipeline:Kafka:MappedTopics; to stop mapping it, run that role without the topic for a minute",
+                        $"start a processor that has the role analysis and this topic in Pipeline:Kafka:MappedTopics; if you no longer map it, run: pipeline transforms forget {topic.Topic}",
                         Cause.ConsumerFailing,
                         MappedDeadLetters.Consumer
                     )

@@ -83,9 +83,22 @@ sealed class MappedRedriver(
             select new ForeignRecord(PositionOf(d), d.Key, d.Value!, [.. d.Headers.Select(h => h.ToPair())]),
         ];
         if (records.Count < deadLetters.Length)
+        {
+            // After a truncation, an offset belongs to another record.
+            var losses = await store.ListLossesAsync(topic.Topic, cancellationToken);
+            bool IsLost(StoredDeadLetter d) =>
+                losses.Exists(loss =>
+                    (loss.TopicId, loss.Partition) == (PartitionHistory.GetKafkaId(d.TopicId), d.Partition)
+                    && loss.Generation > PartitionHistory.ParseGeneration(d.TopicId)
+                    && loss.From <= d.Offset
+                );
             records.AddRange(
-                await kafka.ReadAsync(topic.Topic, [.. deadLetters.Where(d => d.Value is null).Select(PositionOf)])
+                await kafka.ReadAsync(
+                    topic.Topic,
+                    [.. deadLetters.Where(d => d.Value is null && !IsLost(d)).Select(PositionOf)]
+                )
             );
+        }
         for (var erasures = new Tombstones(); records.Count > 0; )
         {
             var now = clock.GetUtcNow();

@@ -33,6 +33,7 @@ sealed class Trial(
     RemoteTransforms transforms,
     MappedRecordReader kafka,
     PrivacyRules privacy,
+    TombstoneReader erasureReader,
     TimeProvider clock
 )
 {
@@ -84,7 +85,9 @@ sealed class Trial(
         var now = clock.GetUtcNow();
         var inputs = records.Take(request.Limit).Select(r => r.ToInput(now)).ToList();
         var (results, output) = await transforms.RunAsync(request.Transform, inputs, request.Tenant, cancellationToken);
-        var mapper = new EventMapper(topic, request.Tenant, privacy, new Tombstones(), now);
+        var erasures = new Tombstones();
+        await erasureReader.RefreshAsync(erasures, cancellationToken);
+        var mapper = new EventMapper(topic, request.Tenant, privacy, erasures, now);
         List<TrialRecord> tried = [];
         foreach (var (record, input, result) in records.Zip(inputs, results))
         {

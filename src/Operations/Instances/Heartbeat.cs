@@ -23,6 +23,9 @@ sealed record Heartbeat(string Name, string Version, DateTimeOffset StartedAt, I
     /// <summary>The digest of an Ingest's privacy settings, which the processors that run transforms must share.</summary>
     public string? Privacy { get; init; }
 
+    /// <summary>The topic that an Ingest writes events to. Mapped events go there too.</summary>
+    public string? EventsTopic { get; init; }
+
     /// <summary>The names of its consumers, including those that have no partition.</summary>
     public IReadOnlyList<string> Consumers { get; init; } = [];
     public IReadOnlyList<PartitionProgress> Partitions { get; init; } = [];

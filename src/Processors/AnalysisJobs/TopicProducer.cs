@@ -91,16 +91,25 @@ sealed class TopicProducer : IDisposable
     {
         var (remaining, rejected) = (messages.Count, new ConcurrentQueue<Message<byte[], byte[]>>());
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        void OnDelivery(Message<byte[], byte[]> message, Error error)
+        {
+            if (ProducerBatchSize.IsSizeError(error))
+                rejected.Enqueue(message);
+            else if (error.IsError)
+                done.TrySetException(new KafkaException(error));
+            if (Interlocked.Decrement(ref remaining) == 0)
+                done.TrySetResult();
+        }
+
         foreach (var message in messages)
-            Produce(client, topic, message, error =>
+            try
             {
-                if (ProducerBatchSize.IsSizeError(error))
-                    rejected.Enqueue(message);
-                else if (error.IsError)
-                    done.TrySetException(new KafkaException(error));
-                if (Interlocked.Decrement(ref remaining) == 0)
-                    done.TrySetResult();
-            });
+                client.Produce(topic, message, report => OnDelivery(message, Acknowledgement.ErrorOf(report)));
+            }
+            catch (KafkaException e) when (ProducerBatchSize.IsSizeError(e.Error))
+            {
+                OnDelivery(message, e.Error);
+            }
         try
         {
             // A delivery report always arrives, except from a producer that is being replaced.
@@ -110,23 +119,6 @@ sealed class TopicProducer : IDisposable
         catch (TimeoutException)
         {
             throw new KafkaException(ErrorCode.Local_MsgTimedOut);
-        }
-    }
-
-    static void Produce(
-        IProducer<byte[], byte[]> producer,
-        string topic,
-        Message<byte[], byte[]> message,
-        Action<Error> onDelivery
-    )
-    {
-        try
-        {
-            producer.Produce(topic, message, report => onDelivery(Acknowledgement.ErrorOf(report)));
-        }
-        catch (KafkaException e) when (ProducerBatchSize.IsSizeError(e.Error))
-        {
-            onDelivery(e.Error);
         }
     }
 

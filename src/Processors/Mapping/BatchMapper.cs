@@ -1,11 +1,11 @@
 using Pipeline.Analysis.Python;
 using Pipeline.Analysis.Transforms;
 using Pipeline.Features.Transforms;
-using Pipeline.Hosting.Privacy;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Events;
+using Pipeline.Processors.Servers;
 using Pipeline.Sinks;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
@@ -16,8 +16,8 @@ namespace Pipeline.Processors.Mapping;
 /// <summary>Maps the verified batches of one topic's partitions, in the order of src/Features/Transforms/README.md.</summary>
 sealed class BatchMapper(
     TransformRunner runner,
-    PrivacyRules privacy,
-    PrivacyCheck privacyCheck,
+    IngestSettings ingest,
+    TopicConfigReader configs,
     TombstoneReader erasures,
     MappedEventProducer producer,
     DeadLetterStore deadLetters,
@@ -28,11 +28,10 @@ sealed class BatchMapper(
 )
 {
     /// <exception cref="TransformUnavailableException">The topic must wait.</exception>
-    public async Task<TransformFile> CheckAsync(MappedTopicOptions topic, CancellationToken cancellationToken)
+    public async Task CheckAsync(MappedTopicOptions topic, CancellationToken cancellationToken)
     {
-        var transform = runner.Find(topic.Transform);
-        await privacyCheck.EnsureSameAsIngestAsync(cancellationToken);
-        return transform;
+        runner.Find(topic.Transform);
+        await ingest.ReadAsync(cancellationToken);
     }
 
     /// <returns>For each batch, the first offset without an outcome. A slow function doesn't get through all records.</returns>
@@ -42,7 +41,9 @@ sealed class BatchMapper(
     )
     {
         var topic = batches[0].Partition.Topic;
-        var transform = await CheckAsync(topic, cancellationToken);
+        var transform = runner.Find(topic.Transform);
+        var (privacy, eventsTopic) = await ingest.ReadAsync(cancellationToken);
+        var batchBytesMax = (await configs.ReadCachedAsync(eventsTopic, cancellationToken)).MaxBatchBytes;
         // The id is requested after the last record was fetched. If it is unchanged, the topic wasn't recreated.
         var topicId = await catalog.ReadIdAsync(topic.Name);
         if (batches.Any(b => PartitionHistory.GetKafkaId(b.Partition.Source.TopicId) != topicId))
@@ -56,7 +57,10 @@ sealed class BatchMapper(
         {
             if (partition.Erasures.Version != erasureVersion)
                 await erasures.RefreshAsync(partition.Erasures, cancellationToken);
-            var mapper = new EventMapper(topic.Name, topic.Tenant, privacy, partition.Erasures, now);
+            var mapper = new EventMapper(topic.Name, topic.Tenant, privacy, partition.Erasures, now)
+            {
+                BatchBytesMax = batchBytesMax,
+            };
             var (failed, next) = (new List<DeadLetter>(), records.Next);
             for (var i = 0; i < records.Records.Count && next == records.Next; i++)
                 if (records.GetInPlace(i) is var record && IsTombstone(record))
@@ -67,7 +71,7 @@ sealed class BatchMapper(
                     failed.Add(deadLetter);
             outcomes.Add((partition, failed, next));
         }
-        await producer.ProduceAsync(events, cancellationToken);
+        await producer.ProduceAsync(eventsTopic, events, cancellationToken);
         foreach (var (partition, failed, _) in outcomes)
         {
             await deadLetters.WriteAsync(partition.Source, failed, cancellationToken);

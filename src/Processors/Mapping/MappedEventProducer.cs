@@ -13,7 +13,6 @@ namespace Pipeline.Processors.Mapping;
 /// that aren't stored yet. So the events then go in small parts, each when every partition is at most half full.
 /// </summary>
 sealed class MappedEventProducer(
-    KafkaOptions kafka,
     TopicProducer producer,
     TopicConfigReader configs,
     IConfiguredTopics topics,
@@ -27,21 +26,20 @@ sealed class MappedEventProducer(
 
     static readonly TimeSpan RoomTimeout = TimeSpan.FromSeconds(5);
 
-    readonly string _topic = kafka.Events.First(t => t.TrustHeaders).Name;
     readonly SemaphoreSlim _turn = new(1);
     bool? _isEmbedded;
 
-    public async Task ProduceAsync(List<MappedEvent> events, CancellationToken cancellationToken)
+    public async Task ProduceAsync(string topic, List<MappedEvent> events, CancellationToken cancellationToken)
     {
         if (events.Count == 0)
             return;
         var limit =
             (_isEmbedded ??= await topics.IsEmbeddedBrokerAsync(cancellationToken))
                 ? MockCluster.PartitionBytesMax
-                : (await configs.ReadCachedAsync(_topic, cancellationToken)).GetLimit("retention.bytes");
+                : (await configs.ReadCachedAsync(topic, cancellationToken)).GetLimit("retention.bytes");
         if (limit is not { } bytesMax)
         {
-            await producer.ProduceAsync(_topic, events.ConvertAll(ToMessage), cancellationToken);
+            await producer.ProduceAsync(topic, ToMessages(events), cancellationToken);
             return;
         }
         var recordBytes = Math.Max(
@@ -53,8 +51,8 @@ sealed class MappedEventProducer(
         {
             foreach (var part in events.Chunk((int)Math.Clamp(bytesMax / 4 / recordBytes, 1, events.Count)))
             {
-                await WaitForRoomAsync(bytesMax / 2 / recordBytes, cancellationToken);
-                await producer.ProduceAsync(_topic, Array.ConvertAll(part, ToMessage), cancellationToken);
+                await WaitForRoomAsync(topic, bytesMax / 2 / recordBytes, cancellationToken);
+                await producer.ProduceAsync(topic, ToMessages(part), cancellationToken);
             }
         }
         finally
@@ -63,9 +61,9 @@ sealed class MappedEventProducer(
         }
     }
 
-    async Task WaitForRoomAsync(long unstoredMax, CancellationToken cancellationToken)
+    async Task WaitForRoomAsync(string topic, long unstoredMax, CancellationToken cancellationToken)
     {
-        var (topicId, partitions) = (await catalog.ReadIdAsync(_topic), await catalog.CountPartitionsAsync(_topic));
+        var (topicId, partitions) = (await catalog.ReadIdAsync(topic), await catalog.CountPartitionsAsync(topic));
         for (
             var started = clock.GetTimestamp();
             ;
@@ -74,7 +72,7 @@ sealed class MappedEventProducer(
         {
             var stored = await new StoredOffsetReader(database).ReadAsync(topicId, cancellationToken);
             var extents = await Task.WhenAll(
-                Enumerable.Range(0, partitions).Select(p => catalog.ReadExtentAsync(_topic, p))
+                Enumerable.Range(0, partitions).Select(p => catalog.ReadExtentAsync(topic, p))
             );
             if (
                 extents
@@ -84,18 +82,31 @@ sealed class MappedEventProducer(
                 return;
             if (clock.GetElapsedTime(started) > RoomTimeout)
                 throw new TransformUnavailableException(
-                    $"{_topic} has a size limit, and more events could push out those that events-postgres hasn't stored yet."
+                    $"{topic} has a size limit, and more events could push out those that events-postgres hasn't stored yet."
                 );
         }
     }
 
-    static Message<byte[], byte[]> ToMessage(MappedEvent e) =>
-        new()
+    /// <summary>Consecutive events with the same header share its four objects, which the client only reads.</summary>
+    static List<Message<byte[], byte[]>> ToMessages(IReadOnlyCollection<MappedEvent> events)
+    {
+        var messages = new List<Message<byte[], byte[]>>(events.Count);
+        Headers? headers = null;
+        foreach (var e in events)
         {
-            Key = e.Key,
-            Value = e.Value,
-            Headers = new() { { Topics.IngestHeaderName, e.Header } },
-        };
+            if (headers is null || headers[0].GetValueBytes() != e.Header)
+                headers = new() { { Topics.IngestHeaderName, e.Header } };
+            messages.Add(
+                new()
+                {
+                    Key = e.Key,
+                    Value = e.Value,
+                    Headers = headers,
+                }
+            );
+        }
+        return messages;
+    }
 
     public void Dispose() => _turn.Dispose();
 }

@@ -41,7 +41,5 @@ sealed class MappedTopicOptions
             yield return $"The Tenant of {Name} must have 1 to {EventLimits.KeyCharactersMax} characters, and no control characters.";
         if (StartAt.Length > 0 && StartTime is null)
             yield return $"The StartAt of {Name} must be an RFC 3339 time, such as 2027-01-01T00:00:00Z.";
-        if (!kafka.Events.Any(t => t.TrustHeaders))
-            yield return $"The events of {Name} need an event topic with TrustHeaders=true.";
     }
 }

@@ -15,12 +15,12 @@ static class MappingServices
         var hasMappedTopics = configuration
             .GetSection($"{KafkaOptions.Section}:{nameof(KafkaOptions.MappedTopics)}")
             .Exists();
-        if (hasAnalysis || hasMappedTopics)
+        if (hasMappedTopics)
             services.AddSingleton<MappingStore>().AddHostedService<MappedTopicReporter>();
         if (!hasAnalysis)
             return;
-        services.AddArea<PrivacyOptions>(PrivacyOptions.Section);
-        services.AddSingleton<Pseudonyms>().AddSingleton<PrivacyRules>().AddSingleton<PrivacyCheck>();
+        services.AddAreaOnDemand<PrivacyOptions>(PrivacyOptions.Section);
+        services.AddSingleton<Pseudonyms>().AddSingleton<PrivacyRules>().AddSingleton<IngestSettings>();
         services.AddSessions(RepairWorker.Sessions);
         services.AddHostedService<RepairWorker>();
         if (!hasMappedTopics)

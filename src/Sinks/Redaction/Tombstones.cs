@@ -162,7 +162,10 @@ sealed class Tombstones
             return deadLetter.LoggedAtUs <= _erasedUntilUs
                 && MappedDeadLetters
                     .ListPossibleIds(MappedDeadLetters.GetText(deadLetter))
-                    .Any(id => Covers(_erasures, deadLetter.Tenant, id, deadLetter.LoggedAtUs, deadLetter.LoggedAtUs));
+                    .Any(id =>
+                        Find(_erasures, deadLetter.Tenant, id)?.Exists(t => deadLetter.LoggedAtUs <= t.ReceivedUntilUs)
+                        == true
+                    );
         if (!Any)
             return false;
         var owner = DeadLetterUser.From(deadLetter);

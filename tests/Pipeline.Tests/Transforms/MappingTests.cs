@@ -67,6 +67,8 @@ public sealed class MappingTests
         Assert.Contains("open_dead_letters", await ReasonsAsync(hosts), StringComparison.Ordinal);
 
         await hosts.RunAsync("erasure", "start", "eve", "--wait", "--yes");
+        // Only the line of an error has this id.
+        await hosts.RunAsync("erasure", "start", "4", "--wait", "--yes");
         hosts.Folder.Write("clicks", "def transform(record:");
         await hosts.WaitForOutputAsync(
             "clicks.py could not be loaded: SyntaxError",
@@ -116,8 +118,15 @@ public sealed class MappingTests
         hosts.Folder.Write("clicks", Clicks);
         await hosts.PublishAsync(
             """{"who":"ada","n":[1],"mail":"ada@example.com"}""",
-            """{"who":"ada","n":["secret"]}"""
+            """{"who":"ada","n":["secret"]}""",
+            """{"who":"eve","n":[2]}"""
         );
+        // The erasure knows no pseudonym.
+        await hosts.StartIngestAsync();
+        await hosts.StartProcessorsAsync();
+        await hosts.RunAsync("erasure", "start", "eve", "--wait", "--yes");
+        await hosts.Processors.StopAsync(TimeSpan.FromMinutes(1));
+        await hosts.Ingest.StopAsync(TimeSpan.FromMinutes(1));
         await hosts.StartIngestAsync(privacy);
         await hosts.StartProcessorsAsync(hosts.Mapping("clicks"));
         await hosts.WaitForOutputAsync(
@@ -170,6 +179,8 @@ public sealed class MappingTests
         await hosts.PublishAsync("""{"who":"lost","n":[3]}""", """{"who":"ben","n":[4]}""");
         await hosts.WaitForOutputAsync($"no running processor maps the topic {hosts.Source.Name}", "doctor");
         Assert.Equal(2, (int)(await hosts.GetAsync("ops/status"))["events_behind"]!);
+        await hosts.RunAsync("transforms", "forget", hosts.Source.Name);
+        Assert.Equal(0, (int)(await hosts.GetAsync("ops/status"))["events_behind"]!);
         await hosts.Source.DeleteRecordsBeforeAsync([new(0, 3)]);
         await hosts.StartProcessorsAsync(settings);
         await hosts.WaitUntilMappedAsync();
@@ -256,6 +267,7 @@ public sealed class MappingTests
 
         await ExpectAsync("1 mapped.", admin, "--topic", hosts.Source.Name);
         await ExpectAsync("needs a key for all tenants", own, "--topic", hosts.Source.Name);
+        await ExpectAsync("one of Pipeline's own topics", admin, "--topic", hosts.Pipeline.Topic.Name);
         await ExpectAsync("No records were found", own, "--stored");
         await ExpectAsync("limited to tenant acme", own, "--stored", "--tenant", "other");
         await ExpectAsync("operations", analyst, "--stored");

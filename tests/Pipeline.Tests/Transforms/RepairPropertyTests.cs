@@ -34,7 +34,7 @@ public sealed class RepairPropertyTests
     const string SecondFix = """
         def transform(record):
             if "duration" in record["data"]:
-                record["data"]["duration"] -= 1
+                record["data"]["duration"] -= 20_000
             return {**record, "tool": "editor"}
         """;
 
@@ -144,7 +144,9 @@ public sealed class RepairPropertyTests
         AssertEqual(await model.Pipeline.Influx!.EventsAsync(), await buggy.Pipeline.Influx!.EventsAsync());
         var closed = (decimal)(await buggy.GetAsync("pay/months/2026-07"))["total"]!;
         var adjustments = (decimal)(await buggy.GetAsync("pay/months/2026-08"))["total"]!;
-        CurrentTest.Log($"closed {closed}, adjusted by {adjustments}");
+        CurrentTest.Log(
+            $"closed {closed}, adjusted by {adjustments}, model {(await model.GetAsync("pay/months/2026-07"))["total"]}"
+        );
         Assert.True(adjustments < 0, "The shorter durations must reduce the pay of the closed month.");
 
         using var backups = new BackupFolder(buggy.Pipeline);
@@ -177,7 +179,7 @@ public sealed class RepairPropertyTests
                 right.Add(With(one));
                 var (data, day) = (one["data"]!, DateTimeOffset.Parse($"{one["timestamp"]}", null).UtcDateTime.Day);
                 if (day is >= 6 and < 10)
-                    (one["tool"], _) = ("old", data["duration"] is { } ms ? data["duration"] = (int)ms + 1 : null);
+                    (one["tool"], _) = ("old", data["duration"] is { } ms ? data["duration"] = (int)ms + 20_000 : null);
                 if (day is >= 2 and < 8)
                 {
                     if (data["duration"] is { } ms)

@@ -25,7 +25,7 @@ public sealed class RepairTests
         await using var hosts = await TransformPipeline.CreateAsync();
         await hosts.StartIngestAsync();
         await hosts.StartProcessorsAsync();
-        await hosts.RunAsync("switch", "drop", "--project", "q");
+        await hosts.RunAsync("switch", "drop", "--project-id", "q");
         await Task.Delay(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
         string[] events =
         [

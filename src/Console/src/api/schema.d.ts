@@ -2033,7 +2033,7 @@ export interface components {
             tenant: null | string;
             checked: number;
             changed: number;
-            version?: null | string;
+            version: null | string;
         };
         RepairDiff: {
             changed: number;

@@ -55,7 +55,7 @@ export function Actions({ target, onDone }: { target?: Target; onDone: () => voi
         </button>
       )}
       {target &&
-        (['events-postgres', 'events-influx'].includes(target.example.consumer) ? (
+        (['events-postgres', 'events-influx', 'mapping'].includes(target.example.consumer) ? (
           <button type="button" class="primary" onClick={() => setOpen({ verb: 'Redrive', target })}>
             {target.example.discarded ? 'Redrive discarded…' : 'Fix and redrive…'}
           </button>

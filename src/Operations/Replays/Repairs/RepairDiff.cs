@@ -60,11 +60,12 @@ sealed class RepairDiffReader(NpgsqlConnection session, string revision, string 
                 LATERAL (SELECT FROM {1}.events e WHERE e.log_id = o.log_id AND e."offset" >= coalesce(ends.next_offset, 0)
                     AND occurred_at >= r.repair_from AND occurred_at < r.repair_to
                     AND (tenant = r.repair_tenant) IS NOT FALSE AND NOT {{EventSql.IsImported}} OFFSET 0) AS later),
-            (SELECT count(*) FROM control.earlier_days d, {{Changes}} WHERE d.revision = '{0}' AND (
-                EXISTS (SELECT FROM {1}.task_steps s WHERE s.occurred_at < d.restated_from
-                    AND (s.task_id, s.project_id, s.tenant) = (c.task_id, c.project_id, c.tenant))
+            (SELECT count(*) FROM control.earlier_days d, {{Changes}} WHERE d.revision = '{0}' AND EXISTS (
+                SELECT FROM {{RepairSql.TasksOfChange}}
+                WHERE EXISTS (SELECT FROM {1}.task_steps s WHERE s.occurred_at < d.restated_from
+                    AND (s.task_id, s.project_id, s.tenant) = (t.task_id, t.project_id, c.tenant))
                 OR EXISTS (SELECT FROM {1}.task_marks m WHERE m.bucket < d.restated_from
-                    AND (m.task_id, m.project_id, m.tenant) = (c.task_id, c.project_id, c.tenant))))
+                    AND (m.task_id, m.project_id, m.tenant) = (t.task_id, t.project_id, c.tenant))))
         FROM control.replays r,
             (SELECT count(fields) AS changed, count(*) - count(fields) AS dropped FROM {{Changes}}) AS totals
         WHERE r.revision = '{0}' AND r.repair_ends IS NOT NULL

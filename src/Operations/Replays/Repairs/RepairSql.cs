@@ -41,9 +41,17 @@ static class RepairSql
             EXCEPT SELECT tenant, project_id, user_id FROM {0}.activity)
         """;
 
+    /// <summary>A table expression for the tasks of the change <c>c</c>, before and after it.</summary>
+    public const string TasksOfChange = """
+        (VALUES (c.task_id, c.project_id), (coalesce(c.new_task_id, c.task_id), coalesce(c.new_project_id, c.project_id)))
+            AS t (task_id, project_id)
+        """;
+
     /// <summary>The tasks of the changed events. The live revision's state of them doesn't have the repair.</summary>
-    public const string ChangedTasks =
-        "SELECT task_id, project_id, tenant FROM control.repair_changes WHERE revision = '{0}' AND task_id IS NOT NULL";
+    public const string ChangedTasks = $$"""
+        SELECT t.*, c.tenant FROM control.repair_changes c, LATERAL {{TasksOfChange}}
+        WHERE c.revision = '{0}' AND t.task_id IS NOT NULL
+        """;
 
     /// <summary>An event that was stored, and is a dead letter in a revision with a repair of its own.</summary>
     public const string SelectDeadLettered = """

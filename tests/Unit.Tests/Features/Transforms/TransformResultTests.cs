@@ -33,7 +33,10 @@ public sealed class TransformResultTests
     )
     {
         List<MappedEvent> events = [];
-        var mapper = new EventMapper(topic, "default", Rules(), new Tombstones(), Sent.AddDays(9));
+        var mapper = new EventMapper(topic, "default", Rules(), new Tombstones(), Sent.AddDays(9))
+        {
+            BatchBytesMax = 4096,
+        };
         return (events, mapper.Map(new("id", 0, offset, timeMs), new(Encoding.UTF8.GetBytes(line)), events));
     }
 
@@ -63,6 +66,16 @@ public sealed class TransformResultTests
         var (events, failure) = Map($"[{Event("null")}\t{Event(id, data)}");
         Assert.Equal((0, reason), (events.Count, failure?.Fault.Code));
     }
+
+    [Theory]
+    [InlineData("x")]
+    [InlineData("{\"event_id\":?}")]
+    public void A_line_that_the_runtime_would_never_write_fails_only_its_record(string line) =>
+        Assert.Equal("malformed_json", Map(line).Failure?.Fault.Code);
+
+    [Fact]
+    public void An_event_above_the_limit_of_the_events_topic_fails() =>
+        Assert.Equal("too_large", Map(Event("null", $",\"a\":\"{new string('a', 4096)}\"")).Failure?.Fault.Code);
 
     [Theory]
     [InlineData(2, 2)]
@@ -146,12 +159,17 @@ public sealed class TransformResultTests
     [InlineData("42", "{\"ms\":1420}", false)]
     [InlineData("zoë k", "{\"actor\":\"zo\\u00eb k\"}", true)]
     [InlineData("a@b.org", "From: a@b.org.", true)]
+    [InlineData("a@b.org", "{\"subject\":\"user:a@b.org\"}", true)]
+    [InlineData("7", "KeyError at line 7: 'actor'", false)]
+    [InlineData("7", "KeyError at line 2: 7", true)]
+    [InlineData("7", "InvalidRecord: The record is not valid JSON at character 7.", false)]
     public void An_erasure_finds_an_id_anywhere_in_a_foreign_record_also_by_its_hash(
         string id,
         string text,
         bool isFound
     )
     {
+        text = MappedDeadLetters.GetText(null, null, [], text);
         Assert.Equal(isFound, MappedDeadLetters.Mentions(text, new(default, "default", id, Sent, null, null)));
         Assert.Equal(isFound, MappedDeadLetters.ListPossibleIds(text).Contains(id));
     }

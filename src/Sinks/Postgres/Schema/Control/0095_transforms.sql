@@ -1,6 +1,5 @@
 -- The topics that processors are configured to map. One that is no longer mapped keeps its row, for redrives.
 CREATE TABLE mapped_topics (
-    seen_at   timestamptz NOT NULL,
     is_mapped boolean NOT NULL,
     topic     text COLLATE "C" PRIMARY KEY,
     tenant    text COLLATE "C" NOT NULL,
@@ -48,6 +47,7 @@ CREATE TABLE repair_changes (
     project_id     text COLLATE "C" NOT NULL,
     task_id        text COLLATE "C",
     new_project_id text COLLATE "C",
+    new_task_id    text COLLATE "C",
     fields         text[] COLLATE "C",
     value          bytea,
     PRIMARY KEY (revision, topic_id, partition, "offset")

@@ -8,17 +8,18 @@ using Pipeline.Analysis.Transforms;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Features.Transforms;
 using Pipeline.Hosting.Http.Queries;
+using Pipeline.Ingest.Kafka;
 using Pipeline.Metrics;
 using Pipeline.Operations.DeadLetters;
 using Pipeline.Operations.DeadLetters.Redrive;
+using Pipeline.Operations.Instances;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Ingest.Transforms;
 
-/// <summary>Runs a transform on a few records, and stores nothing.</summary>
-static class TrialEndpoint
+static class TransformEndpoints
 {
     const int LimitMax = 1000,
         BodyBytesMax = 8 << 20;
@@ -33,7 +34,8 @@ static class TrialEndpoint
             .AddSingleton<IMappedRedriver, MappedRedriver>();
     }
 
-    public static void MapTransforms(this IEndpointRouteBuilder operations) =>
+    public static void MapTransforms(this IEndpointRouteBuilder operations)
+    {
         operations
             .MapLazyPost("transforms/{name}/trial", TryAsync)
             .WithName("TryTransform")
@@ -42,12 +44,37 @@ static class TrialEndpoint
             )
             .Produces<TrialResponse>()
             .ProducesProblems(400, 403, 413, 503);
+        operations
+            .MapLazyDelete("mapped-topics/{topic}", ForgetAsync)
+            .WithName("ForgetMappedTopic")
+            .WithSummary("Stop counting the backlog of a topic that no processor maps any more")
+            .Produces<MappedTopic>()
+            .ProducesProblems(403, 404, 503);
+    }
+
+    static readonly Problem TenantBound = new(
+        403,
+        "tenant_bound",
+        "A topic can have any tenant's records, so this needs a key for all tenants."
+    );
+
+    static async Task<Results<JsonHttpResult<MappedTopic>, Problem>> ForgetAsync(
+        string topic,
+        HttpContext http,
+        MappingStore store
+    ) =>
+        http.Caller().Tenant is not null ? TenantBound
+        : !topic.Contains('\0', StringComparison.Ordinal)
+        && await store.ForgetAsync(topic, http.RequestAborted) is { } forgotten
+            ? TypedResults.Json(forgotten, ApiJson.Options)
+        : new Problem(404, "not_found", "No processor has mapped a topic with this name.");
 
     static async Task<Results<JsonHttpResult<TrialResponse>, Problem>> TryAsync(
         string name,
         HttpContext http,
         Trial trial,
         EnginePool engines,
+        TopicDirectory topics,
         [Description("Map this topic's latest records. It needs a key for all tenants.")] string? topic,
         [Description("Repair the latest stored events.")] bool? stored,
         [Description("Repair stored events whose own time is this RFC 3339 time or later.")] Instant? from,
@@ -63,11 +90,13 @@ static class TrialEndpoint
         if (DeadLetterQuery.CheckTenant(http, tenant) is { } foreign)
             return foreign;
         if (topic is not null && http.Caller().Tenant is not null)
-            return new Problem(
-                403,
-                "tenant_bound",
-                "A topic can have any tenant's records, so reading it needs a key for all tenants."
-            );
+            return TenantBound;
+        // They still have the records of erased people.
+        if (
+            topic is not null
+            && (await topics.ListAsync(http.RequestAborted)).Exists(t => t.Name == topic && t.Holds != TopicUse.Mapped)
+        )
+            return Problem.InvalidParameter("topic", "can't be one of Pipeline's own topics.");
         using var body = new RequestBody(engines.Budget, BodyBytesMax);
         if (await body.ReadAsync(http.Request, http.RequestAborted) is { } unreadable)
             return unreadable;
