@@ -162,7 +162,6 @@ test('an operator repairs events, sees what changes, and is told that the origin
     .toMatchObject([{ Field: 'data.ms', Tenant: tenant, Project: MARKUP, Events: '1' }]);
   expect(await readTable(page, 'Examples')).toMatchObject([{ Before: '0.75', After: '750.0' }]);
   await expectAccessible(page);
-  await page.screenshot({ path: '/tmp/repair.png', fullPage: true });
   await page.getByRole('button', { name: 'Promote', exact: true }).click();
   await expect(page.getByRole('dialog')).toContainText('The original events are gone after 7 days.');
   await confirmUntilDone(page, 'Promote');

@@ -144,9 +144,7 @@ public sealed class RepairPropertyTests
         AssertEqual(await model.Pipeline.Influx!.EventsAsync(), await buggy.Pipeline.Influx!.EventsAsync());
         var closed = (decimal)(await buggy.GetAsync("pay/months/2026-07"))["total"]!;
         var adjustments = (decimal)(await buggy.GetAsync("pay/months/2026-08"))["total"]!;
-        CurrentTest.Log(
-            $"closed {closed}, adjusted by {adjustments}, model {(await model.GetAsync("pay/months/2026-07"))["total"]}"
-        );
+        CurrentTest.Log($"closed {closed}, adjusted by {adjustments}");
         Assert.True(adjustments < 0, "The shorter durations must reduce the pay of the closed month.");
 
         using var backups = new BackupFolder(buggy.Pipeline);

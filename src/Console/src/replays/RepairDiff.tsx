@@ -8,7 +8,11 @@ import { type Column, Table } from '../ui/Table';
 const COUNTS = [
   ['changed', 'Repaired events', 'Events of any type that the transform changes.'],
   ['dropped', 'Dropped events', 'Events for which the transform returns None.'],
-  ['arrived_later', 'Arrived later', "Events in the range that were stored after the repair began. They aren't repaired."],
+  [
+    'arrived_later',
+    'Arrived later',
+    "Events in the range that were stored after the repair began. They aren't repaired.",
+  ],
 ] as const;
 
 const fieldOf = ({ field }: { field: string | null }): string => field ?? '(dropped)';

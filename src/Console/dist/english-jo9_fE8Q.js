@@ -1,1 +1,0 @@
-import"./base-Bw1Sd0nm.js";import{Mt as e}from"./shell-BaKvSY58.js";function t(t){return e(`span`,{lang:`en`,children:t})}export{t};

@@ -1,1 +1,0 @@
-export{t as Chart}from"./Chart-Bf7mghKl.js";
