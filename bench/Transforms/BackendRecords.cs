@@ -63,7 +63,7 @@ sealed class BackendRecords(Servers servers, string topic) : IAsyncDisposable
         RawProducer.Produce(_producer, topic, Encoding.UTF8.GetBytes($"{id}"), value, header: null, done: null);
     }
 
-    /// <summary>Throws unless the topic has an event for every record, with its duration and its user as the key.</summary>
+    /// <summary>Throws unless every record has an event with the right duration and key.</summary>
     public void Verify(string eventsTopic)
     {
         var config = new ConsumerConfig

@@ -55,7 +55,7 @@ sealed class Mapper(Servers servers, string eventsTopic, HostProcess process, Tr
     public async Task<double> CpuSecondsAsync() =>
         StoreCpu.OfProcessTree(process.Id) + (hosts is null ? 0 : await hosts.Database.CpuSecondsAsync());
 
-    /// <summary>Waits until the events topic has this many events. Measuring starts when it has the first ones.</summary>
+    /// <summary>Measures from the first events in the topic until it has this many.</summary>
     /// <returns>The records per second, and the CPU time per record.</returns>
     public async Task<(double Rate, double CpuUs)> MeasureAsync(int count)
     {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Pipeline.Benchmarks.Postgres;
 using Pipeline.Operations.Replays;
+using Pipeline.Operations.Replays.Repairs;
 
 namespace Pipeline.Benchmarks.Transforms;
 
@@ -28,14 +29,11 @@ static class RepairBenchmark
             await ReplayBenchmark.WaitForTasksAsync(hosts.Database, "rev_1");
             // A store in use has planner statistics, and autovacuum must not start in the middle of a round.
             await hosts.Database.CountAsync("VACUUM ANALYZE");
+            var repair = new Repair("add_release", DateTime.UnixEpoch, DateTime.UtcNow, null, 0, 0, null);
             var ratios = new List<double>();
             for (var round = 0; round < (quick ? 3 : 5); round++)
             {
-                ReplayRequest[] requests =
-                [
-                    new($"repair-{round}") { Repair = new("add_release", DateTime.UnixEpoch, DateTime.UtcNow, null, 0, 0, null) },
-                    new($"replay-{round}"),
-                ];
+                ReplayRequest[] requests = [new($"repair-{round}") { Repair = repair }, new($"replay-{round}")];
                 var rates = new double[2];
                 foreach (var side in (int[])[1 - (round % 2), round % 2])
                     rates[side] = await MeasureAsync(report, hosts, requests[side], backlog.Count);
