@@ -484,7 +484,6 @@ CREATE TABLE control.mapped_partitions (
 
 -- The mapped topics, with their transforms and tenants.
 CREATE TABLE control.mapped_topics (
-    seen_at timestamp with time zone NOT NULL,
     is_mapped boolean NOT NULL,
     topic text COLLATE "C" NOT NULL,
     tenant text COLLATE "C" NOT NULL,
@@ -765,6 +764,7 @@ CREATE TABLE control.repair_changes (
     project_id text COLLATE "C" NOT NULL,
     task_id text COLLATE "C",
     new_project_id text COLLATE "C",
+    new_task_id text COLLATE "C",
     fields text[] COLLATE "C",
     value bytea,
     PRIMARY KEY (revision, topic_id, partition, "offset")

@@ -45,6 +45,7 @@ public sealed class ProjectTests
             "Imports",
             "Connectors",
             "Labels",
+            "Transforms",
             "Progress",
             "Alerts",
             "Conversions",

@@ -33,7 +33,7 @@ sealed class ReplayProcessor(
 {
     readonly EventsPostgresProcessor _processor = liveProcessor.ForReplay(createStore, liveOutcomes);
     readonly ReplayThrottle _throttle = new(clock, liveLoad);
-    readonly ConcurrencyLimiter _rowBatchLimiter = new(() => options.ConcurrentBatchesMax);
+    readonly ConcurrencyLimiter _rowBatchLimiter = new(1);
 
     public string Name => "replay";
 
