@@ -80,7 +80,8 @@ static class IngestEndpoints
     {
         var (anyTenant, allTenants) = api.MapOperations(auth);
         anyTenant.MapJobMonitor();
-        anyTenant.MapTransforms();
+        anyTenant.MapTransformTrials();
+        allTenants.MapMappedTopics();
         allTenants.MapJobReplays();
         allTenants.MapLag();
         allTenants.MapTopics();

@@ -17,17 +17,15 @@ static class TransformCommands
         Tenant = new("--tenant") { Description = "The tenant of the events. Default: that of your key" },
         Limit = new("--limit") { Description = "The most records to try. Default: 1,000 of a file, and otherwise 10" };
 
-    static readonly Option<bool> Stored = new("--stored") { Description = "Repair the latest stored events" };
-
     public static Command Create()
     {
         var trial = new Command(
             "try",
-            "Runs a transform and stores nothing. Exits with code 1 if a record fails. Example: pipeline transforms try orders --topic orders"
+            "Runs a transform on a file, a topic or, by default, the latest stored events. Stores nothing. Exits with code 1 if a record fails. Example: pipeline transforms try orders --topic orders"
         )
         {
             Arguments = { Name },
-            Options = { RecordFile, Topic, Stored, From, To, EventId, Tenant, Limit, IngestApi.Url, Listing.Json },
+            Options = { RecordFile, Topic, From, To, EventId, Tenant, Limit, IngestApi.Url, Listing.Json },
         };
         var forget = new Command(
             "forget",
@@ -57,17 +55,8 @@ static class TransformCommands
 
     static async Task<int> TryAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
     {
-        var (file, isStored) = (
-            parsed.GetValue(RecordFile),
-            parsed.GetValue(Stored) || parsed.ToQuery(From, To, EventId).Any(p => p.Value is not null)
-        );
-        if (
-            (bool[])[file is not null, parsed.GetValue(Topic) is not null, isStored] is var sources
-            && sources.Count(true) != 1
-        )
-            throw new CommandFailedException(
-                "give one of --file, --topic and --stored. --from, --to and --event-id select stored events"
-            );
+        var file = parsed.GetValue(RecordFile);
+        var isStored = file is null && parsed.GetValue(Topic) is null;
         var query = parsed
             .ToQuery(Topic, From, To, EventId, Tenant, Limit)
             .Append(new("stored", isStored ? "true" : null));

@@ -34,8 +34,7 @@ static class TransformEndpoints
             .AddSingleton<IMappedRedriver, MappedRedriver>();
     }
 
-    public static void MapTransforms(this IEndpointRouteBuilder operations)
-    {
+    public static void MapTransformTrials(this IEndpointRouteBuilder operations) =>
         operations
             .MapLazyPost("transforms/{name}/trial", TryAsync)
             .WithName("TryTransform")
@@ -44,30 +43,24 @@ static class TransformEndpoints
             )
             .Produces<TrialResponse>()
             .ProducesProblems(400, 403, 413, 503);
+
+    public static void MapMappedTopics(this IEndpointRouteBuilder operations) =>
         operations
             .MapLazyDelete("mapped-topics/{topic}", ForgetAsync)
             .WithName("ForgetMappedTopic")
             .WithSummary("Stop counting the backlog of a topic that no processor maps any more")
             .Produces<MappedTopic>()
-            .ProducesProblems(403, 404, 503);
-    }
-
-    static readonly Problem TenantBound = new(
-        403,
-        "tenant_bound",
-        "A topic can have any tenant's records, so this needs a key for all tenants."
-    );
+            .ProducesProblems(404, 503);
 
     static async Task<Results<JsonHttpResult<MappedTopic>, Problem>> ForgetAsync(
         string topic,
         HttpContext http,
         MappingStore store
     ) =>
-        http.Caller().Tenant is not null ? TenantBound
-        : !topic.Contains('\0', StringComparison.Ordinal)
+        !topic.Contains('\0', StringComparison.Ordinal)
         && await store.ForgetAsync(topic, http.RequestAborted) is { } forgotten
             ? TypedResults.Json(forgotten, ApiJson.Options)
-        : new Problem(404, "not_found", "No processor has mapped a topic with this name.");
+            : new Problem(404, "not_found", "No processor has mapped a topic with this name.");
 
     static async Task<Results<JsonHttpResult<TrialResponse>, Problem>> TryAsync(
         string name,
@@ -90,7 +83,11 @@ static class TransformEndpoints
         if (DeadLetterQuery.CheckTenant(http, tenant) is { } foreign)
             return foreign;
         if (topic is not null && http.Caller().Tenant is not null)
-            return TenantBound;
+            return new Problem(
+                403,
+                "tenant_bound",
+                "A topic can have any tenant's records, so reading it needs a key for all tenants."
+            );
         // They still have the records of erased people.
         if (
             topic is not null

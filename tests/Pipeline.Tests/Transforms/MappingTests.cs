@@ -268,9 +268,9 @@ public sealed class MappingTests
         await ExpectAsync("1 mapped.", admin, "--topic", hosts.Source.Name);
         await ExpectAsync("needs a key for all tenants", own, "--topic", hosts.Source.Name);
         await ExpectAsync("one of Pipeline's own topics", admin, "--topic", hosts.Pipeline.Topic.Name);
-        await ExpectAsync("No records were found", own, "--stored");
-        await ExpectAsync("limited to tenant acme", own, "--stored", "--tenant", "other");
-        await ExpectAsync("operations", analyst, "--stored");
+        await ExpectAsync("No records were found", own);
+        await ExpectAsync("limited to tenant acme", own, "--tenant", "other");
+        await ExpectAsync("operations", analyst);
     }
 
     static async Task<string> ReasonsAsync(TransformPipeline hosts) =>

@@ -66,14 +66,22 @@ public sealed class TransformGuideTests
             }
         )
             binary.Add($"ce_{name}", Encoding.UTF8.GetBytes(value));
-        await hosts.Pipeline.Requests.PublishAsync([
+        await hosts.Source.PublishAsync([
             new(
                 null,
                 """{"specversion":"1.0","id":"1","source":"/exports","type":"com.acme.export.finished","time":"2027-01-04T09:00:00Z","data":{"rows":7,"name":"a.csv"}}"""u8.ToArray()
             ),
             new(null, """{"user_id":"ada","project_id":"streets"}"""u8.ToArray(), Headers: binary),
         ]);
-        var cloud = await hosts.RunAsync("transforms", "try", "cloud_events", "--topic", hosts.Pipeline.Requests.Name);
+        var cloud = await hosts.RunAsync(
+            "transforms",
+            "try",
+            "cloud_events",
+            "--topic",
+            hosts.Source.Name,
+            "--limit",
+            "2"
+        );
         Assert.Contains(
             """
             "user_id":"service:nobody","project_id":"services","data":{"rows":7,"name":"com.acme.export.finished","data_name":"a.csv"}}

@@ -39,9 +39,9 @@ public sealed class DuplicateDetectorTests
             third = Row(8, Id(3), "third");
         var duplicates = new DuplicateDetector([same, spaced, other, deleted, erased, fresh, again, third]);
         duplicates.MarkKnown(same, Known(same.Digest.ToArray(), 1));
-        duplicates.MarkKnown(spaced, Known([1], 2));
-        duplicates.MarkKnown(other, Known([1], 3));
-        duplicates.MarkKnown(deleted, Known([1], 4));
+        duplicates.MarkKnown(spaced, Known([9, 9], 2));
+        duplicates.MarkKnown(other, Known([9, 9], 3));
+        duplicates.MarkKnown(deleted, Known([9, 9], 4));
         duplicates.MarkKnown(erased, Known([], 5));
         var undecided = duplicates.GetDigestMismatches().ToDictionary(k => k.Offset);
         Assert.Equal([2, 3, 4], undecided.Keys.Order());
