@@ -101,43 +101,29 @@ static class ReplayCommands
 
     static Command CreateStart()
     {
+        Option<string>[] parameters =
+        [
+            NameOption,
+            From,
+            To,
+            Rate,
+            LongestDuration,
+            Repair,
+            RepairFrom,
+            RepairTo,
+            RepairTenant,
+        ];
         var start = new Command(
             "start",
             "Starts a replay. Example: pipeline replay start --name longer --longest-duration-s 7200 --wait"
-        )
-        {
-            Options =
-            {
-                NameOption,
-                Topic,
-                From,
-                To,
-                Rate,
-                LongestDuration,
-                Repair,
-                RepairFrom,
-                RepairTo,
-                RepairTenant,
-                Wait,
-                IngestApi.Url,
-                Listing.Json,
-            },
-        };
+        );
+        foreach (var option in (Option[])[.. parameters, Topic, Wait, IngestApi.Url, Listing.Json])
+            start.Options.Add(option);
         return start.WithApiAction(
             async (parsed, api, cancellationToken) =>
             {
                 var topics = parsed.GetValue(Topic) is { Length: > 0 } t ? string.Join(',', t) : null;
-                var query = parsed.ToQuery(
-                    NameOption,
-                    From,
-                    To,
-                    Rate,
-                    LongestDuration,
-                    Repair,
-                    RepairFrom,
-                    RepairTo,
-                    RepairTenant
-                );
+                var query = parsed.ToQuery(parameters);
                 var replay = await Resource.StartAsync(api, query.Append(new("topic", topics)), cancellationToken);
                 replay = await WaitAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), cancellationToken);
                 if ((string?)replay["state"] == "running" && Array.Exists(Filters, f => replay[f] is not null))
