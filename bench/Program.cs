@@ -30,6 +30,7 @@ var known = new Dictionary<string, Func<Task>>
     ["time-to-answers"] = WithServers(AnswersBenchmark.RunAsync),
     ["event-queries"] = WithServers(EventQueriesBenchmark.RunAsync),
     ["event-backlogs"] = WithServers(EventQueriesBenchmark.RunBacklogsAsync),
+    ["mirror"] = WithServers(MirrorBenchmark.RunAsync),
     ["events-influx"] = WithServers(InfluxBenchmark.RunAsync),
     ["event-cost"] = WithServers(EventCostBenchmark.RunAsync),
     ["instrumentation"] = WithServers(InstrumentationBenchmark.RunAsync),

@@ -2,6 +2,7 @@ using Pipeline.Cli.Commands;
 using Pipeline.Cli.Commands.Connectors;
 using Pipeline.Cli.Commands.DeadLetters;
 using Pipeline.Cli.Commands.Imports;
+using Pipeline.Cli.Commands.Mirror;
 using Pipeline.Cli.Commands.Replays;
 using Pipeline.Cli.Demo;
 using Pipeline.Cli.Deploy;
@@ -95,6 +96,7 @@ static class CommandLine
         root.Subcommands.Add(ImportHistoryCommands.Create());
         root.Subcommands.Add(LabelCommands.Create());
         root.Subcommands.Add(ExportCommand.Create());
+        root.Subcommands.Add(MirrorCommand.Create());
         root.Subcommands.Add(BackupCommands.CreateBackup(settings));
         root.Subcommands.Add(BackupCommands.CreateRestore(settings));
         root.Subcommands.Add(DeployCommands.Create());

@@ -5,6 +5,7 @@ using Pipeline.Features.Conversions;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.Uploads.Api;
 using Pipeline.Features.Labels;
+using Pipeline.Features.Mirror;
 using Pipeline.Features.Pay;
 using Pipeline.Features.People;
 using Pipeline.Features.People.Team;
@@ -33,6 +34,7 @@ static class AllFeatures
                 .. ImportsFeature.Steps,
                 .. LabelsFeature.Steps,
                 new RepairErasure(),
+                new MirrorErasure(),
                 new LedgerRefill(),
                 new MissedErasures(),
                 new ReviewBuckets(),
@@ -52,6 +54,7 @@ static class AllFeatures
         services.AddLabels();
         services.AddProgress();
         services.AddAlerts();
+        services.AddMirror();
     }
 
     public static void MapFeatures(this RouteGroupBuilder api, bool servesOperators)
@@ -74,5 +77,6 @@ static class AllFeatures
         routes.MapLabels();
         routes.MapProgress();
         routes.MapAlerts();
+        routes.MapMirror();
     }
 }

@@ -48,6 +48,7 @@ public sealed class ProjectTests
             "Transforms",
             "Progress",
             "Alerts",
+            "Mirror",
             "Conversions",
         ];
         var files = SourceTree.Files(["src/Features"], ".cs").Where(f => f.Path.Count('/') > 2).ToList();

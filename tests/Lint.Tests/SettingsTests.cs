@@ -13,6 +13,16 @@ public sealed partial class SettingsTests
 {
     sealed record Setting(string Name, string Meaning, string Host);
 
+    /// <summary>The settings that another host reads than the rest of their section.</summary>
+    static readonly Dictionary<string, string> OtherHosts = new()
+    {
+        ["Pipeline:Advisor:PostgresDiskBytes"] = "both",
+        ["Pipeline:Discovery:Dns"] = "Ingest",
+        ["Pipeline:Discovery:ProbeTimeout"] = "Ingest",
+        ["Pipeline:Discovery:Strategy"] = "Ingest",
+        ["Pipeline:Discovery:UseRegistered"] = "Ingest",
+    };
+
     static readonly Dictionary<string, ClassDeclarationSyntax> Classes = SourceTree
         .Product.Where(f =>
             f.Path.Contains("Options", StringComparison.Ordinal)
@@ -31,7 +41,10 @@ public sealed partial class SettingsTests
         let section = SectionOf(options)
         where section is not null
         from setting in Of(section, options, HostOf(file.Path))
-        select setting;
+        select setting with
+        {
+            Host = OtherHosts.GetValueOrDefault(setting.Name, setting.Host),
+        };
 
     static string? SectionOf(ClassDeclarationSyntax options) =>
         options

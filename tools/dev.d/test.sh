@@ -61,6 +61,7 @@ test_environment() {
       [ "$tier" = ci ] || ! test_selects Pipeline || newest_postgres_find
       ! test_selects Pipeline || command -v kcat >/dev/null || ! is_root || ! command -v apt-get >/dev/null ||
         need_package kcat -- "the examples of the README produce with kcat"
+      ! test_selects Pipeline || duckdb_find
       faults_find
     fi
     [ "$tier" = fast ] || ! test_selects Deploy Pipeline || deploy_tools_ensure
@@ -123,6 +124,12 @@ own_servers_find() {
 newest_postgres_find() {
   PIPELINE_TEST_NEWEST_POSTGRES_BIN=$(conda_ensure >&2 && conda_bin) || true
   export PIPELINE_TEST_NEWEST_POSTGRES_BIN
+}
+
+# DuckDB reads the files of pipeline mirror. Without it, those tests are skipped.
+duckdb_find() {
+  PIPELINE_TEST_DUCKDB=$(conda_program duckdb duckdb-cli=1 DuckDB) || true
+  export PIPELINE_TEST_DUCKDB
 }
 
 servers_in_words() {

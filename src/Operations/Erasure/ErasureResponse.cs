@@ -25,6 +25,13 @@ sealed record ErasureResponse(
         new(ErasureExpiries.RabbitMq, ErasureExpiries.AllQueues, null, NotStarted),
     ];
 
+    static readonly ErasureExpiry Mirrors = new(
+        "mirror",
+        "expired days",
+        null,
+        "if you run pipeline mirror: its next run applies the erasure, but can't reach the days that retention has dropped by then"
+    );
+
     /// <summary>
     /// False if no store knew the user id, which may be mistyped. Null until that is certain: the erasure must be done,
     /// and the events that were waiting in Kafka must have been read.
@@ -60,7 +67,7 @@ sealed record ErasureResponse(
                     s.Kept
                 )),
             ],
-            receipt.ByAge.Count > 0 ? receipt.ByAge : Unknown
+            [.. receipt.ByAge.Count > 0 ? receipt.ByAge : Unknown, Mirrors]
         )
         {
             IsUserKnown = receipt.IsUserKnown,

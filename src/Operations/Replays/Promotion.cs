@@ -165,6 +165,8 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
                 isTransient: replay.Error is null
             );
         var live = await RemovedWeeks.RecordAsync(session, cancellationToken);
+        if (await Publications.FindProblemAsync(session, revision, live!, cancellationToken) is { } problem)
+            throw new PromotionRejectedException(problem);
         if (await session.Command(MissedRemovedRows.In(revision, live!)).SingleAsync<bool>(cancellationToken))
             throw new PromotionRejectedException(
                 $"Raw events were removed by hand after replay {name} started, so it may lack them. Start a new replay."

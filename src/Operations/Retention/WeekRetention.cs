@@ -96,6 +96,9 @@ sealed class WeekRetention(NpgsqlConnection session)
             await RunAsync($"DELETE FROM {revision}.weeks WHERE monday = '{week.Monday:yyyy-MM-dd}'");
             // 3. This locks table events only while the catalog is updated. The files are deleted after the commit.
             await RunAsync($"DROP TABLE IF EXISTS {revision}.{week.Table}");
+            await RunAsync(
+                $"DELETE FROM {revision}.logged_days WHERE day >= '{week.Monday:yyyy-MM-dd}' AND day < '{end:yyyy-MM-dd}'"
+            );
             await transaction.CommitAsync(cancellationToken);
             return WeekDrop.Dropped;
         }

@@ -31,7 +31,7 @@ sealed class TrailReader(NpgsqlDataSource database)
         JOIN pipeline.offsets latest ON (latest.consumer, latest.partition) = (o.consumer, o.partition)
             AND {PartitionHistory.KafkaIdSql("latest.topic_id")} = {PartitionHistory.KafkaIdSql("o.topic_id")}
         WHERE o.consumer = 'events-postgres' AND o.topic = $1 AND o.partition = $2 AND latest.closed_at IS NULL
-        ORDER BY o.first_offset <= $3 DESC, o.log_id DESC LIMIT 1
+        ORDER BY o.first_offset <= $3 DESC, o.closed_at DESC NULLS FIRST LIMIT 1
         """;
 
     public async Task<EventTrail> FindAsync(string tenant, Guid eventId, CancellationToken cancellationToken)

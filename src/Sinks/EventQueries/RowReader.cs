@@ -36,9 +36,14 @@ sealed class RowReader : IDisposable
     readonly FieldReader _fields;
     readonly ArrayBufferWriter<byte> _bytes = new();
     readonly Utf8JsonWriter _json;
+    readonly ErasedIds _erasedIds;
     readonly SortedSet<string> _hiddenKeys = new(StringComparer.Ordinal);
 
-    public RowReader(BlockScan scan) => (_scan, _fields, _json) = (scan, new(_tombstones), new(_bytes));
+    public RowReader(BlockScan scan)
+    {
+        (_scan, _fields, _json) = (scan, new(_tombstones), new(_bytes));
+        _erasedIds = new(_json, _tombstones.Hides);
+    }
 
     public async Task<EventPage> ReadAsync(
         EventOrder? order,
@@ -122,7 +127,7 @@ sealed class RowReader : IDisposable
             }
             _json.WritePropertyName(name);
             if (value.Kind == JsonTokenType.StartArray)
-                Write(array, row, name);
+                _erasedIds.Copy(array, row, name);
             else
                 value.Write(_json);
         }
@@ -156,44 +161,6 @@ sealed class RowReader : IDisposable
             JsonValueKind.Object => value.EnumerateObject().Any(field => MayHoldText(field.Value, row, field.Name)),
             JsonValueKind.Number => row.Data!.Name == "" && PersonFields.HoldsId(path),
             var kind => kind == JsonValueKind.String,
-        };
-
-    /// <summary>Copies a value of an array. An element has its array's path.</summary>
-    void Write(JsonElement value, EventRow row, string path)
-    {
-        if (value.ValueKind == JsonValueKind.Array)
-        {
-            _json.WriteStartArray();
-            foreach (var item in value.EnumerateArray().Where(item => !IsErased(item, row, path)))
-                Write(item, row, path);
-            _json.WriteEndArray();
-        }
-        else if (value.ValueKind == JsonValueKind.Object)
-        {
-            _json.WriteStartObject();
-            foreach (var field in value.EnumerateObject())
-            {
-                // Only the path's last name, and whether it is nested, matter to an erasure.
-                var nested = $".{field.Name}";
-                if (IsErased(field.Value, row, nested))
-                    continue;
-                _json.WritePropertyName(field.Name);
-                Write(field.Value, row, nested);
-            }
-            _json.WriteEndObject();
-        }
-        else
-            value.WriteTo(_json);
-    }
-
-    /// <summary>An object in place of a person's id may describe the person, and no erasure would find it.</summary>
-    bool IsErased(JsonElement value, EventRow row, string path) =>
-        value.ValueKind switch
-        {
-            JsonValueKind.Object => PersonFields.HoldsId(path),
-            JsonValueKind.String or JsonValueKind.Number => _tombstones.MayCover(row)
-                && _tombstones.Hides(row, path, FieldValue.Of(value.ToString(), position: 0)),
-            _ => false,
         };
 
     public void Dispose() => _json.Dispose();

@@ -20,6 +20,12 @@ static partial class SinkTables
             Replay = ReplayRule.Rebuild,
         };
 
+    static TableDeclaration LogIds =>
+        new("control.log_ids", TableKind.State, "The number that every revision gives a partition")
+        {
+            InUseFilter = null,
+        };
+
     static TableDeclaration Acceptances =>
         new("control.acceptances", TableKind.Decision, "Permissions to continue a stopped partition")
         {

@@ -56,6 +56,7 @@ sealed class Tombstones
     long _version;
     long _undoneUntilUs = long.MinValue;
     long _erasedUntilUs = long.MinValue;
+    long _otherTextsUntilUs = long.MinValue;
 
     /// <summary>The version of the last refresh.</summary>
     public long Version => _version;
@@ -98,7 +99,10 @@ sealed class Tombstones
         await AddNextResultAsync(reader, _tombstones, cancellationToken);
         _erasures.Clear();
         await AddNextResultAsync(reader, _erasures, cancellationToken);
-        _erasedUntilUs = _erasures.Values.SelectMany(list => list).Max(t => (long?)t.ReceivedUntilUs) ?? long.MinValue;
+        var erasures = _erasures.Values.SelectMany(list => list).ToList();
+        _erasedUntilUs = erasures.Max(t => (long?)t.ReceivedUntilUs) ?? long.MinValue;
+        _otherTextsUntilUs = erasures.Where(t => t.CoversOtherTexts).Max(t => (long?)t.ReceivedUntilUs)
+            ?? long.MinValue;
         _version = version;
         return true;
     }
@@ -209,7 +213,8 @@ sealed class Tombstones
 
     /// <summary>Whether this field of another person's event has an id that an erasure covers.</summary>
     public bool Hides(EventRow row, string field, FieldValue value) =>
-        value.Label is { } id
+        MayCover(row)
+        && value.Label is { } id
         && (
             PersonFields.HoldsId(field)
                 ? IsErased(row.Tenant, row.ReceivedAtUs, row.OccurredAtUs)(id)
@@ -220,6 +225,9 @@ sealed class Tombstones
 
     /// <summary>False if the event arrived after every erasure, so that none of its texts needs to be hashed.</summary>
     public bool MayCover(EventRow row) => row.ReceivedAtUs <= _erasedUntilUs;
+
+    /// <summary>False if only the fields for ids can be hidden in an event that was received then.</summary>
+    public bool MayHideOtherTexts(long receivedUs) => receivedUs <= _otherTextsUntilUs;
 
     Func<string, bool> IsErased(string tenant, long receivedUs, long? occurredUs) =>
         assignee => Covers(_erasures, tenant, assignee, receivedUs, occurredUs);

@@ -36,6 +36,9 @@ public sealed partial class ExampleTests
         Assert.Matches(@"project_id\s+default\s+streets\s+city\s+3", output);
         Assert.Matches(@"fix\s+rev_2\s+live", output);
         Assert.Contains("The original events are gone after 7 days", output, StringComparison.Ordinal);
+        Assert.Contains("\"max\":840", output, StringComparison.Ordinal);
+        Assert.Contains("\"slow-frames\"", output, StringComparison.Ordinal);
+        Assert.Matches(@"Days: \d written \(3 events", output);
         Assert.Equal(new Outcomes(Stored: 3), outcomes);
     }
 
@@ -70,7 +73,8 @@ public sealed partial class ExampleTests
         {
             var code = block
                 .Groups["code"]
-                .Value.Replace("python/algorithms", algorithms.Path, StringComparison.Ordinal);
+                .Value.Replace("python/algorithms", algorithms.Path, StringComparison.Ordinal)
+                .Replace(".dev/mirror", $"{algorithms.Path}/mirror", StringComparison.Ordinal);
             // The tutorial has the reader send its batch twice.
             if (code.StartsWith("batch=", StringComparison.Ordinal))
                 code += code[code.LastIndexOf('\n')..];

@@ -200,7 +200,7 @@ public sealed class MappingTests
     public async Task A_backlog_waits_while_it_could_push_unstored_events_out_of_a_topic_with_a_size_limit()
     {
         const int Records = 3000;
-        await using var hosts = await TransformPipeline.CreateAsync(eventsTopicBytes: 1 << 20);
+        await using var hosts = await TransformPipeline.CreateAsync(topicSetting: ("retention.bytes", $"{1 << 20}"));
         hosts.Folder.Write("clicks", Clicks);
         await hosts.Source.PublishAsync(
             Enumerable

@@ -23,10 +23,13 @@ sealed class TransformPipeline(PipelineUnderTest pipeline, TestTopic source) : I
 
     public ReplayCalls Replays => new(Ingest);
 
-    public static async Task<TransformPipeline> CreateAsync(bool withInflux = false, int eventsTopicBytes = -1)
+    public static async Task<TransformPipeline> CreateAsync(
+        bool withInflux = false,
+        (string, string)? topicSetting = null
+    )
     {
         var pipeline = await PipelineUnderTest.CreateAsync(withInflux: withInflux, newTopic: name =>
-            TestTopic.CreateAsync(name, 2, settings: [("retention.bytes", $"{eventsTopicBytes}")])
+            TestTopic.CreateAsync(name, 2, settings: [topicSetting ?? ("retention.bytes", "-1")])
         );
         await pipeline.WithAnalysisAsync(1);
         return new(pipeline, await TestTopic.CreateAsync($"{pipeline.Topic.Name}.own", 2));

@@ -1,10 +1,13 @@
+using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Pipeline.Contracts.Events;
 using Pipeline.Helpers.Samples;
 using Pipeline.Oracle;
 using Pipeline.Processors.Tests.Metrics;
+using Pipeline.Sinks.Postgres.Events.Packing;
 
 namespace Pipeline.Processors.Tests.Events;
 
@@ -47,8 +50,15 @@ public sealed class PackedEventsTests
         await WriteAsync(store, events);
 
         Assert.Equal(events.Select(e => Encoding.UTF8.GetString(e.Bytes)), await ValuesAsync(store));
-        var packed = await store.Database.ValueAsync<long>("SELECT count(packed) FROM rev_1.events");
-        Assert.InRange(packed, 500, events.Count - 100);
+        var packed = await store.Database.RowsAsync(
+            """
+            SELECT event_id, event_type, occurred_at, user_id, project_id, task_id, tool, packed, "offset" FROM rev_1.events
+            WHERE packed IS NOT NULL
+            """,
+            r => (Offset: r.GetInt32(8), Value: Unpack(r))
+        );
+        Assert.InRange(packed.Count, 500, events.Count - 100);
+        Assert.All(packed, row => Assert.Equal(events[row.Offset].Bytes, row.Value));
     }
 
     [Fact]
@@ -108,6 +118,22 @@ public sealed class PackedEventsTests
 
     static Task WriteAsync(MetricsStore store, IReadOnlyList<TraceEvent> events) =>
         store.WriteAsync(events, _ => 0, () => 1000);
+
+    static byte[] Unpack(Npgsql.NpgsqlDataReader r)
+    {
+        var value = new ArrayBufferWriter<byte>();
+        PackedColumns columns = new(
+            r.GetGuid(0),
+            (EventType)r.GetInt16(1),
+            r.GetDateTime(2).ToUnixUs(),
+            r.GetString(3),
+            r.GetString(4),
+            r[5] as string,
+            r[6] as string
+        );
+        EventPacker.Unpack(r.GetString(7).Bytes(), columns, value);
+        return value.WrittenSpan.ToArray();
+    }
 
     static Task<List<string>> ValuesAsync(MetricsStore store) =>
         store.Database.RowsAsync("SELECT value FROM pipeline.events ORDER BY \"offset\"", r =>

@@ -53,7 +53,7 @@ public sealed class SqlMetricsTests
         var values = (await reader.ReadAsync(query, TestContext.Current.CancellationToken)).Values();
         foreach (var column in row.EnumerateObject())
         {
-            // In efficiency_metrics, tasks_submitted is the stored sum of that name, as docs/rules/time-and-work.md
+            // In efficiency_metrics, tasks_submitted is the stored sum of that name, as docs/reference/sql.md
             // explains.
             if (MetricCatalog.Find(column.Name) is not { } metric || (isBucket && column.Name == "tasks_submitted"))
                 continue;

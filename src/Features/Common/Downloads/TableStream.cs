@@ -53,10 +53,15 @@ sealed partial class TableStream(
             }
             catch (Exception e)
             {
-                // The status has been sent. Only a broken connection tells the client that the file is incomplete.
-                LogAborted(log, StoreErrors.TryLog(e) ? StoreErrors.Describe(e) : e.Message);
-                httpContext.Abort();
+                Abort(httpContext, e, log);
             }
+    }
+
+    /// <summary>Once the status is sent, only a broken connection tells the client that the file is incomplete.</summary>
+    public static void Abort(HttpContext http, Exception error, ILogger log)
+    {
+        LogAborted(log, StoreErrors.TryLog(error) ? StoreErrors.Describe(error) : error.Message);
+        http.Abort();
     }
 
     [LoggerMessage(

@@ -19,7 +19,13 @@ sealed class LiveCopies(NpgsqlDataSource database)
 
     const string Events = """unnest($3::bigint[], $4::uuid[], $5::text[]) AS b ("offset", event_id, tenant)""";
 
-    const string Stored = $"""SELECT "offset" FROM pipeline.events WHERE log_id = {LogId} AND {InBatch}""";
+    const string Stored = $"""SELECT "offset", logged_at FROM pipeline.events WHERE log_id = {LogId} AND {InBatch}""";
+
+    /// <summary>The ledger outlasts the rows that retention drops.</summary>
+    const string Dropped = $"""
+        SELECT b."offset", l.logged_at FROM {Events} JOIN pipeline.event_ledger l USING (event_id, tenant)
+        WHERE (l.log_id, l."offset") = ({LogId}, b."offset")
+        """;
 
     const string DeadLetters =
         $"""SELECT "offset", reason, logged_at FROM pipeline.dead_letters WHERE {OfPartition} AND {InBatch}""";
@@ -55,20 +61,32 @@ sealed class LiveCopies(NpgsqlDataSource database)
             );
             return [.. (long[])(await command.ExecuteScalarAsync(cancellationToken))!];
         }
-        Task<HashSet<long>> AmongAsync(string sql, List<EventRow> rows) =>
-            OffsetsAsync(
-                sql,
+        async Task<Dictionary<long, DateTime>> LogTimesAsync(string sql, params object[] values)
+        {
+            await using var command = session.Command(
+                $"""SELECT array_agg("offset"), array_agg(logged_at) FROM ({sql}) AS found HAVING count(*) > 0""",
+                [partition.TopicId, partition.Partition, .. values]
+            );
+            await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+            return await reader.ReadAsync(cancellationToken)
+                ? reader.GetFieldValue<long[]>(0).Zip(reader.GetFieldValue<DateTime[]>(1)).ToDictionary()
+                : [];
+        }
+        static object[] Keys(List<EventRow> rows) =>
+            [
                 rows.Select(r => r.Offset).ToArray(),
                 rows.Select(r => r.EventId).ToArray(),
-                rows.Select(r => r.Tenant).ToArray()
-            );
-        var stored = await OffsetsAsync(Stored, batch.FirstOffset, batch.NextOffset);
+                rows.Select(r => r.Tenant).ToArray(),
+            ];
+        var stored = await LogTimesAsync(Stored, batch.FirstOffset, batch.NextOffset);
+        var unstored = batch.Events.FindAll(e => !stored.ContainsKey(e.Offset));
+        var dropped = unstored.Count == 0 ? [] : await LogTimesAsync(Dropped, Keys(unstored));
         var deadLetters = await session
             .Command(DeadLetters, partition.TopicId, partition.Partition, batch.FirstOffset, batch.NextOffset)
             .StreamAsync<(long Offset, string Reason, DateTime LoggedAt)>(cancellationToken)
             .ToDictionaryAsync(d => d.Offset, cancellationToken: cancellationToken);
-        var redacted = await AmongAsync(Redacted, batch.Events);
-        var later = await AmongAsync(StoredElsewhere, batch.Events.FindAll(e => !stored.Contains(e.Offset)));
+        var redacted = await OffsetsAsync(Redacted, Keys(batch.Events));
+        var later = await OffsetsAsync(StoredElsewhere, Keys(unstored));
         var conflicts = deadLetters.Where(d => d.Value.Reason == Conflict.Code).Select(d => d.Key).ToHashSet();
         var rejected = new HashSet<long>();
         foreach (var row in batch.Events)
@@ -94,7 +112,7 @@ sealed class LiveCopies(NpgsqlDataSource database)
             else if (
                 !row.IsLaterCopy
                 && (row is { WrappedValue: not null } or { Type: EventType.Custom } || later.Contains(row.Offset))
-                && !stored.Contains(row.Offset)
+                && !stored.ContainsKey(row.Offset)
                 && await FindClosedAsync(session, partition, row, cancellationToken) is { } closed
             )
             {
@@ -104,7 +122,11 @@ sealed class LiveCopies(NpgsqlDataSource database)
             }
         }
         batch.Events.RemoveAll(row => conflicts.Contains(row.Offset) || rejected.Contains(row.Offset));
-        // Without broker timestamps, a record is logged when it is read. Erasures and data quality depend on that time.
+        // Without broker timestamps, a record is logged when it is read. Erasures, data quality, retention and mirrors
+        // depend on that time.
+        foreach (var row in batch.Events)
+            if (stored.TryGetValue(row.Offset, out var loggedAt) || dropped.TryGetValue(row.Offset, out loggedAt))
+                row.LoggedAtUs = loggedAt.ToUnixUs();
         foreach (var deadLetter in batch.DeadLetters)
             if (deadLetters.TryGetValue(deadLetter.Offset, out var live))
                 deadLetter.LoggedAtUs = live.LoggedAt.ToUnixUs();

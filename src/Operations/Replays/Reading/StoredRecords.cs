@@ -80,7 +80,8 @@ sealed class StoredRecords(NpgsqlDataSource database, DeadLetterCipher? cipher =
     /// <summary>The latest generation of each partition of the topic with this id in Kafka.</summary>
     public async Task<List<StoredPartition>> PartitionsByIdAsync(string topicId, CancellationToken cancellationToken)
     {
-        var select = $"{Partitions} AND {PartitionHistory.KafkaIdSql("topic_id")} = $1 ORDER BY partition, log_id DESC";
+        var select =
+            $"{Partitions} AND {PartitionHistory.KafkaIdSql("topic_id")} = $1 ORDER BY partition, closed_at DESC NULLS FIRST";
         var generations = await database.Command(select, topicId).ToListAsync<StoredPartition>(cancellationToken);
         return [.. generations.DistinctBy(stored => stored.Partition)];
     }

@@ -43,7 +43,7 @@ sealed class BatchTransaction(
     const string AdvanceSql = $"""
         SELECT DISTINCT a.*, {EventTable.MayPackSql}
         FROM unnest($1, $2, $3, $4, $5) AS f (log_id, epoch, first_offset, next_offset, backend_start),
-            advance_round(f.log_id,
+            advance_counted(f.log_id,
                 (SELECT f.epoch FROM offsets o WHERE o.log_id = f.log_id AND o.backend_start = f.backend_start),
                 f.first_offset, f.next_offset) AS a
         """;
@@ -147,6 +147,7 @@ sealed class BatchTransaction(
         updateObjects();
         updateTasks();
         await ActivityStatement.WriteAsync(_statements, batches, cancellationToken);
+        _statements.Add(LoggedDays.Upsert(state.Buffer, rows));
         _statements.Add(RedactedEvents.Record(rows));
         _statements.Add(state.Tombstones.RecordSeenUsers());
         _statements.Add(state.Members.Insert(aggregated));

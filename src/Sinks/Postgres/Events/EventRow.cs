@@ -25,7 +25,7 @@ sealed class EventRow
     /// <summary>
     /// The broker's append time, or the consumer's time if the topic uses CreateTime. The ledger and retention use it.
     /// </summary>
-    public required long LoggedAtUs { get; init; }
+    public required long LoggedAtUs { get; set; }
 
     public required string Tenant { get; init; }
     public required string UserId { get; init; }

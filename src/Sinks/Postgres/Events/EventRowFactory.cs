@@ -143,6 +143,18 @@ static class EventRowFactory
         );
     }
 
+    /// <summary>False if the duration that <see cref="Create"/> gives the event is the one that was sent.</summary>
+    public static bool MayChangeDuration(in ParsedEvent parsed, in EventContext context) =>
+        parsed.Type.HasDuration()
+        && (
+            context.IncreaseUs is not null
+            || parsed[DataField.DurationUnknown].Exists
+            || EventIdentity.IsOfSource(context.EventId)
+        );
+
+    public static string? ReadSessionId(in ParsedEvent parsed, ReadOnlySpan<byte> text) =>
+        ReadString(parsed.SessionId, text, DecodeUncached);
+
     static EventData? ReadData(in ParsedEvent parsed, ArraySegment<byte> text, string? version, Utf8Decoder decode)
     {
         var name = EventData.GetNameField(parsed.Type) is { } field ? ReadString(parsed[field], text, decode)! : "";

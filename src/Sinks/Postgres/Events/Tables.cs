@@ -25,6 +25,18 @@ static partial class SinkTables
             Retention = RetentionRule.InCode("`Retention:Rows`"),
         };
 
+    static TableDeclaration LoggedDays =>
+        new(
+            "revision.logged_days",
+            TableKind.Derived,
+            "The count, offsets and version of each day's events, for mirrors"
+        )
+        {
+            AfterRestore = new("Versions are replaced", "UPDATE {table} SET stamp = gen_random_uuid()"),
+            Replay = ReplayRule.Rebuild,
+            Retention = RetentionRule.InCode("`Retention:Rows`"),
+        };
+
     static TableDeclaration EventLedger =>
         new("revision.event_ledger", TableKind.Derived, "The id and digest of each event, to detect duplicates")
         {

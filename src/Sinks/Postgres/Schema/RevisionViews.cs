@@ -91,7 +91,8 @@ static partial class RevisionViews
     static string RenderPanels(string revision) =>
         string.Concat(FunctionFiles.Select(name => RenderTemplate($"{name}.sql", revision)));
 
-    static string BuildSql(string revision) => RenderTemplate("Views.sql", revision) + RenderPanels(revision);
+    static string BuildSql(string revision) =>
+        RenderTemplate("Views.sql", revision) + RenderPanels(revision) + RenderTemplate("Comments.sql", revision);
 
     /// <summary>
     /// An SQL condition that limits a tenant's role to that tenant's rows. Other roles see all rows. PostgreSQL

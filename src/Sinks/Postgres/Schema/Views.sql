@@ -8,7 +8,8 @@ CREATE VIEW outcomes     AS SELECT * FROM {revision}.outcomes;
 CREATE VIEW event_ledger AS SELECT * FROM {revision}.event_ledger;
 CREATE VIEW events       AS
 SELECT "offset", logged_at, occurred_at, received_at, event_id, log_id, event_type, tenant, user_id, project_id, tool, header, value,
-       attempt_sent_at_ms, grown_us
+       attempt_sent_at_ms, grown_us, (ARRAY['annotation', 'task_status', 'tool_efficiency', 'user_interaction', 'performance', 'error',
+           'backend_computation', 'label', 'custom'])[event_type] AS event_type_name
 FROM {revision}.unpacked_events;
 CREATE VIEW activity     AS SELECT * FROM {revision}.activity;
 CREATE VIEW activity_days AS SELECT * FROM {revision}.activity_days;

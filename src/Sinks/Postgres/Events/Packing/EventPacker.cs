@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Text;
 using System.Text.Unicode;
 using Pipeline.Sinks.Redaction;
@@ -9,8 +10,8 @@ namespace Pipeline.Sinks.Postgres.Events.Packing;
 /// names and the values that are also stored in columns. The view <c>unpacked_events</c> restores the JSON.
 /// </summary>
 /// <remarks>
-/// The replaced parts and their order are a storage format, and must match the arguments in that view. A part is
-/// replaced only if its bytes match exactly, so JSON with another layout shrinks less but is still restored exactly.
+/// A part of <see cref="PackedColumns"/> is replaced only if its bytes match exactly, so JSON with another layout
+/// shrinks less but is still restored exactly.
 /// <para>
 /// Compact JSON with the fields in the tracker's order saves the most. Compressed blocks of 200 events would be smaller
 /// still. But a typical batch has only a few events, and each erasure or lookup would have to unpack a whole block.
@@ -23,9 +24,6 @@ ref struct EventPacker
 
     /// <summary>Enough for an event that consists of percent signs, which are doubled.</summary>
     public const int BufferBytes = 2 * MaxValueBytes;
-
-    /// <summary>Enough for the longest part, which has two ids.</summary>
-    const int MaxPartBytes = (2 * 4 * EventLimits.KeyCharactersMax) + 64;
 
     readonly Span<byte> _packed;
     ReadOnlySpan<byte> _remaining;
@@ -53,28 +51,45 @@ ref struct EventPacker
             || !Utf8.IsValid(value)
         )
             return 0;
-        Span<byte> part = stackalloc byte[MaxPartBytes];
+        Span<byte> part = stackalloc byte[PackedColumns.PartBytesMax];
         scoped var packer = new EventPacker(value, buffer);
-        packer.Replace("{\"event_id\":\""u8);
-        row.EventId.TryFormat(part, out var length);
-        packer.Replace(part[..length]);
-        Utf8.TryWrite(part, $"\",\"event_type\":\"{row.Type.Name()}\",\"timestamp\":\"", out length);
-        packer.Replace(part[..length]);
-        UnixTime.FromUs(row.OccurredAtUs).TryFormat(part, out _, "O");
-        packer.Replace(part[.."2026-01-01T00:00:00.000".Length]);
-        Utf8.TryWrite(part, $"Z\",\"user_id\":\"{row.UserId}\",\"project_id\":\"{row.ProjectId}", out length);
-        packer.Replace(part[..length]);
-        Utf8.TryWrite(part, $"\",\"task_id\":\"{row.AnnotationTaskId}", out length);
-        packer.Replace(part[..length]);
-        packer.Replace("\",\"session_id\":\""u8);
-        Utf8.TryWrite(part, $"\",\"tool\":\"{row.Tool}\",\"data\":{{\"", out length);
-        packer.Replace(part[..length]);
-        packer.Replace("\",\"annotationType\":\""u8);
-        packer.Replace("\",\"duration\":"u8);
-        packer.Replace(",\"success\":true"u8);
-        packer.Replace(",\"objectId\":\""u8);
+        var columns = new PackedColumns(
+            row.EventId,
+            row.Type,
+            row.OccurredAtUs,
+            row.UserId,
+            row.ProjectId,
+            row.AnnotationTaskId,
+            row.Tool
+        );
+        for (var number = 1; number <= PackedColumns.PartCount; number++)
+            packer.Replace(columns.GetPart(number, part));
         packer.Escape(packer._remaining);
         return packer._length;
+    }
+
+    /// <summary>Restores an event as the view does, for readers of many rows. It takes PostgreSQL three times as long.</summary>
+    public static void Unpack(ReadOnlySpan<byte> packed, in PackedColumns columns, IBufferWriter<byte> value)
+    {
+        Span<byte> part = stackalloc byte[PackedColumns.PartBytesMax];
+        var number = 0;
+        while (packed.IndexOf((byte)'%') is >= 0 and var index)
+        {
+            value.Write(packed[..index]);
+            packed = packed[(index + 1)..];
+            if (packed[0] == '%')
+                value.Write("%"u8);
+            else if (packed[0] == 's')
+                value.Write(columns.GetPart(++number, part));
+            else
+            {
+                _ = Utf8Parser.TryParse(packed, out number, out var digits);
+                packed = packed[(digits + 1)..];
+                value.Write(columns.GetPart(number, part));
+            }
+            packed = packed[1..];
+        }
+        value.Write(packed);
     }
 
     /// <summary>

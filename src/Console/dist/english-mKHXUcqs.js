@@ -1,1 +1,0 @@
-import"./base-BJMHLRDz.js";import{Mt as e}from"./shell-Oc67u8yv.js";function t(t){return e(`span`,{lang:`en`,children:t})}export{t};

@@ -1,1 +1,0 @@
-export{t as Chart}from"./Chart-D2DBQKFp.js";

@@ -1,0 +1,55 @@
+
+-- The views and functions that users may rely on are those with a comment. docs/reference/sql.md is generated from them.
+COMMENT ON VIEW events IS 'The stored events. `value` has the bytes that were sent, and `event_type_name` names `event_type`. `log_id` and `offset` identify a row, also after a promotion. Erasures, undos and repairs change earlier rows.';
+COMMENT ON VIEW offsets IS 'How far each partition is stored. `log_id` is its number in other views.';
+COMMENT ON VIEW outcomes IS 'How many of a partition''s records were stored, duplicates, dead letters, dropped, absent or expired.';
+COMMENT ON VIEW conservation IS 'The delivery guarantee for each partition: `difference` is 0 in every snapshot.';
+COMMENT ON VIEW dead_letters IS 'The records that couldn''t be processed, with their bytes and the reason. `closed_at` is null until one is redriven or discarded.';
+COMMENT ON VIEW quality IS 'Data quality counts by 15-minute bucket.';
+COMMENT ON VIEW unknown_words IS 'Unknown values of enumerated fields, by day.';
+COMMENT ON VIEW names IS 'The display names of people and projects.';
+COMMENT ON VIEW annotation_tasks IS 'One row per annotation task that isn''t deleted, with its state.';
+COMMENT ON VIEW task_submissions IS 'One row per submission, with its verdict and `submission_id`.';
+COMMENT ON VIEW activity IS 'The sums behind the metrics, by 15-minute bucket. Add up the rows, because one can be negative. `tasks_submitted` counts each task with a `submit` event once, as the denominator of `first_pass_rate`.';
+COMMENT ON VIEW activity_days IS 'The sums of `activity` by UTC day, user and project, over all event types and tools, in about one fiftieth as many rows. A row is valid only if its day is before `days_state.added_up_before`, and `changed_days` has no row with its `tenant`, `user_id`, `project_id` and `day`. Read all other days from `activity`, in the same statement. There, a row''s day is `date_trunc(''day'', bucket, ''UTC'')`, and `annotations` is the sum of `events` with `event_type = 1`.';
+COMMENT ON VIEW days_state IS 'One row. `activity_days` has the days before `added_up_before`.';
+COMMENT ON VIEW changed_days IS 'The rows of `activity_days` that are outdated.';
+COMMENT ON VIEW user_stats IS 'Annotation metrics by user and project, with times in ms. They are computed from `activity`, so they are always exact.';
+COMMENT ON VIEW project_stats IS 'The metrics of `user_stats` by project, including work that no person did.';
+COMMENT ON VIEW efficiency_metrics IS 'The metrics by user, project and 15-minute bucket, which are always exact. Counts can be summed, but percentiles can''t. `tasks_submitted` counts as in `activity`.';
+COMMENT ON VIEW analysis_tasks IS 'Analysis jobs with their states, without results.';
+COMMENT ON VIEW scheduled_results IS 'The runs of schedules, with their jobs'' states, results and errors, as long as the jobs are kept.';
+
+COMMENT ON VIEW panel_people IS 'The people of each project. It maps each `user_id` to `person_id` and `person_name`, which apply merges.';
+COMMENT ON VIEW panel_projects IS 'The projects, by name if they have one.';
+COMMENT ON VIEW panel_ingest_counts IS 'Events that Ingest rejected or clients dropped, and that were never stored.';
+COMMENT ON VIEW panel_dead_letters IS 'Dead letters without their bytes and messages.';
+COMMENT ON VIEW panel_finish_forecasts IS 'The expected finish of each project, as the API and the console show it.';
+COMMENT ON VIEW panel_label_projects IS 'The projects whose labels were analyzed. Linked projects share a `result_project_id`, which is the `project_id` in the other two views of labels.';
+COMMENT ON VIEW panel_label_questions IS 'The label quality of each question. Scores and lists are `jsonb` with the API''s fields.';
+COMMENT ON VIEW panel_label_people IS 'Each person''s scores on each question, with merges applied. They are `jsonb` with the API''s fields.';
+COMMENT ON VIEW panel_latest_runs IS 'The latest successful and complete run for each schedule, project, person and group.';
+COMMENT ON VIEW panel_schedule_points IS 'The points of the runs in `panel_latest_runs`. `part` is `input` for the analyzed metric, `row` for a result of the same bucket, or `ahead` for one after the window.';
+COMMENT ON VIEW panel_anomalies IS 'The anomalies of the runs in `panel_latest_runs`. `low` and `high` are the limits of normal values, if the result has them.';
+COMMENT ON VIEW panel_unusual_days IS 'The anomalies of the schedules that analyze a series of buckets.';
+COMMENT ON VIEW panel_forecasts IS 'Each schedule''s latest forecast for each project, with a row for each bucket ahead.';
+
+COMMENT ON FUNCTION panel_work IS 'Counts, rates and percentiles of durations.';
+COMMENT ON FUNCTION panel_time IS 'Active time, sessions and idle time.';
+COMMENT ON FUNCTION panel_pace IS 'Rates that are based on active time.';
+COMMENT ON FUNCTION panel_tasks IS 'Submissions, verdicts and time per task.';
+COMMENT ON FUNCTION panel_throughput IS 'Finished and remaining tasks.';
+COMMENT ON FUNCTION panel_quality IS 'Data quality metrics, by the time of receipt.';
+COMMENT ON FUNCTION panel_coverage IS 'Sessions, and how many have a performance event.';
+COMMENT ON FUNCTION panel_progress IS 'Done and remaining tasks, pace and main finding. Its `finish` is a simple estimate that ignores the plan and the calendar. The API has no equivalent.';
+COMMENT ON FUNCTION panel_event_series IS 'A query of events, with a row for each bucket and group. The arguments work like the parameters of `stats/events/series`. An empty `p_value` only counts. `p_group_by` is an array of keys, and the groups beyond `p_groups` are combined as `(other)`. Above 100 groups, a result has at most 200,000 rows. `p_top_by` is any statistic, including `share` and `distinct_count`. `p_filters` has keys with a plain value or an array of allowed values, as in `''{"project_id": "streets"}''`. `p_conditions` and `p_share` are arrays of filters, such as `ARRAY[''data.ms>=1000'']`.';
+COMMENT ON FUNCTION panel_event_fields IS 'Counts the events of each name and field, without widening the range to whole days. A type without names has an empty name. It returns up to 1,000 names with up to `p_fields` (at most 1,000) fields each, and sets `has_more_names` or `has_more_fields` if there are more. To list only names, `p_fields => 0` is much faster.';
+COMMENT ON FUNCTION panel_event_option IS 'Decodes a value from the lists of the Events dashboard. A typed value is returned unchanged.';
+COMMENT ON FUNCTION panel_tenant IS 'The tenant whose data the functions return. When you query a view, compare its `tenant` with `(SELECT pipeline.panel_tenant())`.';
+COMMENT ON FUNCTION panel_variable IS 'Decodes a percent-encoded Grafana variable. Pass every variable through it.';
+COMMENT ON FUNCTION panel_zone IS 'The name that PostgreSQL knows for a browser''s time zone. An empty name means UTC.';
+COMMENT ON FUNCTION panel_edges IS 'The start of each whole local bucket, followed by the end of the last.';
+COMMENT ON FUNCTION panel_middle IS 'The time on the axis at which to draw a bucket other than `window`.';
+COMMENT ON FUNCTION panel_task_url IS 'A task''s URL in the annotation tool, or null without the setting `pipeline.task_url`.';
+COMMENT ON FUNCTION panel_jsonb IS 'Converts JSON to `jsonb`. If PostgreSQL can''t store an escaped character, escaped characters become question marks.';
+COMMENT ON FUNCTION panel_number IS 'A JSON number or boolean as a number, and anything else as null.';
