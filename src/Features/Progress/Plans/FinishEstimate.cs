@@ -2,7 +2,7 @@ namespace Pipeline.Features.Progress.Plans;
 
 /// <summary>
 /// The finish date, its 80 % range and the chance of meeting a deadline. Each date is the day on which the expected
-/// pace reaches a multiple of the tasks left. docs/internals/benchmarks.md has the back-tests of the constants.
+/// pace reaches a multiple of the tasks left. The README of this feature has the back-tests of the constants.
 /// </summary>
 /// <remarks>
 /// <para>
