@@ -221,6 +221,36 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
         return response.Headers;
     }
 
+    /// <summary>A download for unattended commands. Only a failure of the connection is an <see cref="HttpRequestException"/>.</summary>
+    public async Task DownloadAsync(
+        string path,
+        Stream output,
+        TimeSpan idleTimeout,
+        CancellationToken cancellationToken
+    )
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, path);
+        using var response = await ReceiveAsync(
+            _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
+        );
+        await EnsureSuccessAsync(request, response, cancellationToken);
+        var (body, buffer) = (await response.Content.ReadAsStreamAsync(cancellationToken), new byte[64 << 10]);
+        while (await ReceiveAsync(body.ReadAsync(buffer, cancellationToken).AsTask()) is > 0 and var count)
+            await output.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
+
+        async Task<T> ReceiveAsync<T>(Task<T> receive)
+        {
+            try
+            {
+                return await receive.WaitAsync(idleTimeout, cancellationToken);
+            }
+            catch (Exception e) when (e is IOException or TimeoutException)
+            {
+                throw new HttpRequestException(e.Message, e);
+            }
+        }
+    }
+
     async Task<JsonNode> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         using (request)

@@ -10,6 +10,9 @@ sealed class DayReader(NpgsqlDataSource database)
     const int PageBytesMax = 8 << 20,
         EventsPerStatementMax = 4000;
 
+    /// <summary>Keeps a statement short if most offsets belong to other tenants or days.</summary>
+    const int OffsetsPerStatementMax = 1_000_000;
+
     /// <summary>Without statistics, PostgreSQL would sort the rest of the day for every statement.</summary>
     const string UseIndexOrder = "SET LOCAL enable_sort = off; SET LOCAL max_parallel_workers_per_gather = 0";
 
@@ -72,11 +75,12 @@ sealed class DayReader(NpgsqlDataSource database)
         // A statement's rows are all transferred, even if the page is full. So statements grow while events are small.
         for (var (bytes, limit) = (0, 16); bytes < PageBytesMax && remaining.TryPop(out var range); )
         {
+            var last = Math.Min(range.LastOffset, range.FirstOffset + OffsetsPerStatementMax);
             await using var command = session.Command(
                 sql,
                 range.LogId,
                 range.FirstOffset,
-                range.LastOffset,
+                last,
                 day.Tenant,
                 start,
                 start.AddDays(1),
@@ -89,8 +93,9 @@ sealed class DayReader(NpgsqlDataSource database)
                 (offset, var size) = columns.Add(reader, day.Tenant, page);
                 (bytes, largest) = (bytes + size, Math.Max(largest, size));
             }
-            if (count == limit || bytes >= PageBytesMax)
-                remaining.Push(range with { FirstOffset = offset + 1 });
+            var readUntil = count == limit || bytes >= PageBytesMax ? offset : last;
+            if (readUntil < range.LastOffset)
+                remaining.Push(range with { FirstOffset = readUntil + 1 });
             limit = Math.Min(Math.Min(16 * limit, EventsPerStatementMax), 1 + ((PageBytesMax - bytes) / largest));
         }
         return page;

@@ -1,5 +1,6 @@
 using System.Data;
 using Pipeline.Operations.Backups;
+using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Retention;
 
@@ -39,7 +40,8 @@ sealed class MirrorDays(NpgsqlDataSource database)
 
     const string SelectState = $"""
         SELECT revision, ({ErasureList.SelectDatabase}) AS installation,
-            concat_ws('.', revision, version, (SELECT extract(epoch FROM max(replaced_at)) FROM control.replays)) AS generation,
+            concat_ws('.', revision, version, (SELECT extract(epoch FROM max(replaced_at)) FROM control.replays),
+                (SELECT count(verified_at) FROM control.erasure_steps WHERE store = '{ErasureRequests.Postgres}')) AS generation,
             ((rows_from - interval '1 microsecond') AT TIME ZONE 'UTC')::date + 1 AS expired_before
         FROM control.tombstone_state, control.live LEFT JOIN control.retention USING (revision)
         """;

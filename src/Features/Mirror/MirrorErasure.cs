@@ -12,11 +12,15 @@ namespace Pipeline.Features.Mirror;
 /// </summary>
 sealed class MirrorErasure : IErasureStep
 {
-    /// <summary>A packed event has no assignee and no escaped name, and usually not even its own <c>user_id</c>.</summary>
+    /// <summary>
+    /// A packed event has no assignee and no escaped name, and usually not even its own <c>user_id</c>. Without an escape,
+    /// a plain id ($5) has only one spelling.
+    /// </summary>
     const string SelectCandidates = $"""
-        SELECT {EventColumns.Sql} FROM events
+        SELECT {EventColumns.Sql} FROM events, coalesce(value, convert_to(packed, 'UTF8')) AS bytes
         WHERE tenant = $1 AND received_at <= $2 AND occurred_at >= $3 AND occurred_at < $4
             AND (packed IS NULL OR strpos(packed, 'user_id') + strpos(packed, 'userId') > 0)
+            AND position($5 IN bytes) + position(decode('5c', 'hex') IN bytes) > 0
         """;
 
     public async Task AfterEventsAsync(
@@ -57,7 +61,8 @@ sealed class MirrorErasure : IErasureStep
             request.Tenant,
             request.ReceivedUntil,
             request.OccurredFrom,
-            request.OccurredTo
+            request.OccurredTo,
+            user.All(c => char.IsAsciiLetterOrDigit(c) || "-_.@:".Contains(c)) ? Encoding.ASCII.GetBytes(user) : []
         );
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         for (var page = new ColumnPage(EventColumns.All); await reader.ReadAsync(cancellationToken); page.Clear())

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Pipeline.Support;
 
@@ -52,13 +51,14 @@ public sealed class MirrorPropertyTests
         {
             CurrentTest.Log(step.Method.Name);
             await step();
-            var isKilled = _random.Next(2) == 0;
-            if (isKilled)
-                await KillRunAsync(afterLines: _random.Next(1, mayChangeAll ? 8 : 3));
+            if (mayChangeAll)
+                await KillRunAsync(_random.Next(300));
             var written = MirroredPipeline.Written(await mirror.MirrorAsync());
             var after = await AssertEqualAsync();
             var changed = after.Keys.Where(day => before.GetValueOrDefault(day) != after[day]).Order();
-            if (!mayChangeAll && !isKilled)
+            if (mayChangeAll)
+                Assert.NotEmpty(written);
+            else
                 Assert.Equal(changed, written);
             before = after;
         }
@@ -153,24 +153,20 @@ public sealed class MirrorPropertyTests
         await _mirror.Hosts.Replays.PromoteAsync(replaced.Single(), force: true);
     }
 
-    async Task KillRunAsync(int afterLines)
+    async Task KillRunAsync(int delayMs)
     {
-        string[] arguments =
-        [
-            HostBuild.Program("Cli"),
-            "mirror",
-            _mirror.Folder,
-            "--url",
-            $"{_mirror.Hosts.Ingest.Url}",
-        ];
-        using var run = TestCosts.StartProcess(
-            new ProcessStartInfo("dotnet", arguments) { RedirectStandardError = true, RedirectStandardOutput = true }
+        // The download of the last day waits for this lock, so the run can't finish before it is killed.
+        var week = await _mirror.Hosts.Database.ValueAsync<string>(
+            "SELECT revision || '.events_' || to_char(date_trunc('week', (SELECT max(logged_at) FROM pipeline.events), 'UTC'), 'YYYYMMDD') FROM control.live"
         );
-        for (var line = 0; line < afterLines; line++)
+        await using (await _mirror.Hosts.Database.LockAsync(week))
+        {
+            using var run = _mirror.StartRun();
             await run.StandardError.ReadLineAsync();
-        await Task.Delay(_random.Next(20));
-        run.Kill();
-        await run.WaitForExitAsync();
+            await Task.Delay(delayMs);
+            run.Kill();
+            await run.WaitForExitAsync();
+        }
         Assert.NotEqual("0", await _mirror.ValueAsync($"SELECT count(data) FROM {_mirror.Events}"));
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
+using System.Text;
 using System.Text.Json.Nodes;
-using Pipeline.Features.Mirror;
+using Pipeline.Contracts;
 using Pipeline.Support;
 using static Pipeline.Pipeline.Tests.Mirror.MirroredPipeline;
 
@@ -149,6 +150,10 @@ public sealed class MirrorTests
         );
         await mirror.Hosts.Database.RowsAsync($"DROP TABLE rev_1.events_{monday}", _ => 0);
         Assert.Contains("have expired", await mirror.Hosts.RunAsync("mirror", mirror.Folder), StringComparison.Ordinal);
+        // This is what a late event does to a day that has expired.
+        await mirror.SendAsync(Event("late", Frame));
+        await mirror.AgeAsync($"current_date - date '{days[1]}'");
+        Assert.Equal($"[\"{days[1]}\"]", (await mirror.MirrorAsync())["outdated"]!.ToJsonString());
         // A restore of an older backup has this effect.
         await mirror.Hosts.Database.RowsAsync("UPDATE control.retention SET rows_from = NULL", _ => 0);
         var report = await mirror.MirrorAsync();
@@ -161,7 +166,7 @@ public sealed class MirrorTests
     }
 
     [Fact]
-    public async Task Foreign_folders_and_files_are_left_alone_and_a_day_is_never_served_in_part()
+    public async Task Foreign_folders_and_files_are_left_alone()
     {
         await using var mirror = await StartAsync();
         await mirror.SendAsync(Event("ada", Frame), Event("eve", Frame));
@@ -181,6 +186,18 @@ public sealed class MirrorTests
             state,
             text => text.Replace("installation\":\"", "installation\":\"x", StringComparison.Ordinal),
             "another installation"
+        );
+        await AssertRejectedAsync(
+            file,
+            text => text.Replace("default", "another", StringComparison.Ordinal),
+            "the tenant another"
+        );
+        Assert.Equal(2, (await mirror.Hosts.TryRunAsync("mirror", "--jsno")).Code);
+        Assert.Equal(2, (await mirror.Hosts.TryRunAsync("erasure", "start", "--yes", "--wiat")).Code);
+        Assert.Contains(
+            "as a folder",
+            (await mirror.Hosts.TryRunAsync("mirror", file)).Output,
+            StringComparison.Ordinal
         );
         await AssertRejectedAsync(state, _ => "{}", "didn't write it");
         await AssertRejectedAsync(file, _ => "PAR1 not Parquet PAR1", "didn't write it");
@@ -205,14 +222,7 @@ public sealed class MirrorTests
                 (int)(await PipelineUnderTest.Http.GetAsync(UrlOf(mirror, path), Cancellation)).StatusCode
             );
 
-        var (_, listed) = await mirror
-            .Hosts.Ingest.Service<MirrorDays>()
-            .FindAsync("default", DateOnly.Parse(day, null), Cancellation);
         await mirror.Hosts.RunAsync("erasure", "start", "eve", "--wait", "--yes");
-        await Assert.ThrowsAsync<DayChangedException>(async () =>
-            await mirror.Hosts.Ingest.Service<DayReader>().ReadAsync(listed!, Cancellation).ToListAsync(Cancellation)
-        );
-
         await mirror.Hosts.Database.RowsAsync("UPDATE rev_1.events SET value = 'unreadable', packed = NULL", _ => 0);
         await mirror.MirrorAsync();
         Assert.Equal(
@@ -232,14 +242,83 @@ public sealed class MirrorTests
         async Task AssertRejectedAsync(string path, Func<string, string> change, string message)
         {
             var original = await File.ReadAllBytesAsync(path, Cancellation);
-            var changed = change(await File.ReadAllTextAsync(path, Cancellation));
-            await File.WriteAllTextAsync(path, changed, Cancellation);
+            var changed = Encoding.Latin1.GetBytes(change(Encoding.Latin1.GetString(original)));
+            await File.WriteAllBytesAsync(path, changed, Cancellation);
             var (code, output) = await mirror.Hosts.TryRunAsync("mirror", mirror.Folder);
             Assert.Equal(1, code);
             Assert.Contains(message, output, StringComparison.Ordinal);
-            Assert.Equal(changed, await File.ReadAllTextAsync(path, Cancellation));
+            Assert.Equal(changed, await File.ReadAllBytesAsync(path, Cancellation));
             await File.WriteAllBytesAsync(path, original, Cancellation);
         }
+    }
+
+    [Fact]
+    public async Task A_run_follows_changes_during_it_and_gets_whole_days_of_its_own_tenant()
+    {
+        await using var mirror = await StartAsync();
+        var (database, acme) = (
+            mirror.Hosts.Database,
+            new IngestHeader(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), "acme", "b", 0, null, null, null)
+        );
+        await mirror.SendAsync(Event("ada", Frame), Event("eve", Frame), Event("ben", Frame), Event("cy", Frame));
+        await mirror.Hosts.Pipeline.Topic.PublishAsync([
+            new(
+                null,
+                Encoding.UTF8.GetBytes(Event("spy", Frame)),
+                0,
+                new() { { Topics.IngestHeaderName, acme.Encode() } }
+            ),
+        ]);
+        await mirror.SendAsync(Event("dan", Frame));
+        await mirror.AgeAsync("CASE WHEN user_id IN ('ada', 'eve') THEN 20 ELSE 1 END");
+        Assert.Equal(1, await database.ValueAsync<long>("SELECT count(*) FROM pipeline.events WHERE tenant = 'acme'"));
+        var day = await database.ValueAsync<string>("SELECT max(day)::text FROM rev_1.logged_days");
+        var (oldWeek, week) = (
+            await database.ValueAsync<string>(
+                "SELECT 'rev_1.events_' || to_char(min(monday), 'YYYYMMDD') FROM rev_1.weeks"
+            ),
+            await database.ValueAsync<string>(
+                $"SELECT 'rev_1.events_' || to_char(date_trunc('week', date '{day}'), 'YYYYMMDD')"
+            )
+        );
+
+        // The run has written the old day, and waits for the other one. Then the old day changes, as in an undo.
+        await mirror.Hosts.Processors.StopAsync(TimeSpan.FromMinutes(1));
+        var locked = await database.LockAsync(week);
+        using var run = mirror.StartRun();
+        await run.StandardError.ReadLineAsync(Cancellation);
+        Assert.Contains("(2 of 2)", await run.StandardError.ReadLineAsync(Cancellation), StringComparison.Ordinal);
+        await database.RowsAsync(
+            $"BEGIN; LOCK rev_1.offsets IN EXCLUSIVE MODE; DELETE FROM {oldWeek} WHERE user_id = 'eve'; UPDATE control.tombstone_state SET version = version + 1; COMMIT",
+            _ => 0
+        );
+        var downloads = Enumerable
+            .Range(0, 5)
+            .Select(_ => PipelineUnderTest.Http.GetAsync(UrlOf(mirror, day), Cancellation))
+            .ToList();
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await await Task.WhenAny(downloads)).StatusCode);
+        await locked.DisposeAsync();
+        await Task.WhenAll(downloads);
+        await run.WaitForExitAsync(Cancellation);
+
+        Assert.Equal(0, run.ExitCode);
+        var users = $"SELECT string_agg(user_id, ' ' ORDER BY user_id) FROM {mirror.Events}";
+        Assert.Equal("ada ben cy dan", await mirror.ValueAsync(users));
+
+        // A day that loses rows during its download has fewer than were counted.
+        await database.RowsAsync(
+            "UPDATE rev_1.logged_days SET events = events + 1, stamp = gen_random_uuid() WHERE day < current_date - 10",
+            _ => 0
+        );
+        await mirror.Hosts.StartProcessorsAsync();
+        await mirror.SendAsync(Event("fay", Frame));
+        var (code, output) = await mirror.Hosts.TryRunAsync("mirror", mirror.Folder);
+        Assert.True(code == 3, output);
+        Assert.Equal("ada ben cy dan fay", await mirror.ValueAsync(users));
+        var oldDay = await database.ValueAsync<string>("SELECT min(day)::text FROM rev_1.logged_days");
+        await Assert.ThrowsAsync<HttpRequestException>(() =>
+            PipelineUnderTest.Http.GetStringAsync(UrlOf(mirror, $"{oldDay}?format=ndjson"), Cancellation)
+        );
     }
 
     static Uri UrlOf(MirroredPipeline mirror, string day) =>

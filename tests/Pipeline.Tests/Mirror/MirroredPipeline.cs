@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
 using Pipeline.Pipeline.Tests.Transforms;
@@ -78,6 +79,15 @@ sealed class MirroredPipeline(TransformPipeline hosts) : IAsyncDisposable
         Assert.True(code == 0, error);
         return JsonNode.Parse(output)!;
     }
+
+    public Process StartRun() =>
+        TestCosts.StartProcess(
+            new ProcessStartInfo("dotnet", [HostBuild.Program("Cli"), "mirror", Folder, "--url", $"{hosts.Ingest.Url}"])
+            {
+                RedirectStandardError = true,
+                RedirectStandardOutput = true,
+            }
+        );
 
     public static string[] Written(JsonNode report) =>
         [.. report["written"]!.AsArray().Select(d => (string)d!["day"]!)];

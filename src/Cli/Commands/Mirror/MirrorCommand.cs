@@ -28,6 +28,10 @@ static class MirrorCommand
     {
         await api.SelectTenantAsync(parsed, cancellationToken);
         var report = await new MirrorRun(api).RunAsync(parsed.GetValue(Folder)!, cancellationToken);
+        foreach (var day in report.Outdated)
+            Console.Error.WriteLine(
+                $"pipeline: {day:O} has expired, but PostgreSQL has other events for it than its file. To copy those instead, move the file away."
+            );
         if (parsed.GetValue(Listing.Json))
         {
             Listing.Write(JsonSerializer.SerializeToNode(report, ApiJson.Options)!);

@@ -25,11 +25,21 @@ sealed class MirrorFolder : IDisposable
     public MirrorFolder(string path)
     {
         _path = path;
-        // The files have personal data. A folder that exists keeps its permissions.
-        if (OperatingSystem.IsWindows())
-            Directory.CreateDirectory(path);
-        else
-            Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        try
+        {
+            // The files have personal data. A folder that exists keeps its permissions.
+            if (OperatingSystem.IsWindows())
+                Directory.CreateDirectory(path);
+            else
+                Directory.CreateDirectory(
+                    path,
+                    UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
+                );
+        }
+        catch (Exception e) when (e is IOException or ArgumentException)
+        {
+            throw new CommandFailedException($"cannot use \"{path}\" as a folder. {e.Message}");
+        }
         try
         {
             _lock = new(PathOf(LockFile), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
@@ -47,14 +57,14 @@ sealed class MirrorFolder : IDisposable
 
     /// <summary>Checks that the folder mirrors the list's tenant, and records which days have expired.</summary>
     /// <returns>The version of each day that has a file, and that of the people.</returns>
-    public async Task<(Dictionary<DateOnly, string> Days, string? People)> OpenAsync(
+    public async Task<(SortedDictionary<DateOnly, string> Days, string? People)> OpenAsync(
         MirrorList list,
         CancellationToken cancellationToken
     )
     {
         if ((_state = ReadState()) is not null)
             CheckSource(_path, _state.Installation, _state.Tenant, list);
-        Dictionary<DateOnly, string> days = [];
+        SortedDictionary<DateOnly, string> days = [];
         foreach (var folder in new DirectoryInfo(_path).EnumerateDirectories($"{DayPrefix}*"))
             if (
                 DateOnly.TryParseExact(
@@ -81,8 +91,7 @@ sealed class MirrorFolder : IDisposable
     }
 
     /// <summary>Replaces a Parquet file in one step, once the new one is complete and on disk.</summary>
-    /// <returns>Its size in bytes, and its rows.</returns>
-    public async Task<(long Bytes, long Rows)> WriteAsync(
+    public async Task<(string Version, long Rows, long Bytes)> WriteAsync(
         string name,
         MirrorList list,
         Func<Stream, Task> write,
@@ -90,10 +99,10 @@ sealed class MirrorFolder : IDisposable
     )
     {
         await WriteTempAsync(write);
-        var (_, rows) = await ReadFooterAsync(PathOf(TempFile), list, cancellationToken);
+        var (version, rows) = await ReadFooterAsync(PathOf(TempFile), list, cancellationToken);
         Directory.CreateDirectory(Path.GetDirectoryName(PathOf(name))!);
         File.Move(PathOf(TempFile), PathOf(name), overwrite: true);
-        return (new FileInfo(PathOf(name)).Length, rows);
+        return (version, rows, new FileInfo(PathOf(name)).Length);
     }
 
     public void Delete(DateOnly day)
