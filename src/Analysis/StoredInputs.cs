@@ -203,7 +203,11 @@ sealed class StoredInputs(
     public static int CountBucketsBeforeFirstEvent(int first, bool hasEvents) =>
         first < 0 && hasEvents
             ? throw new AnalysisException(
-                new(AnalysisFaultCode.TooFewValues, "The window ends before the first event.", "/input/events")
+                new(
+                    AnalysisFaultCode.TooFewValues,
+                    "The window ends before the first event. It has only whole buckets, so for today's events choose the bucket hour or minute.",
+                    "/input/events"
+                )
             )
             : Math.Max(first, 0);
 

@@ -1,3 +1,4 @@
+using System.CommandLine.Parsing;
 using Pipeline.Cli.Commands;
 using Pipeline.Cli.Commands.Connectors;
 using Pipeline.Cli.Commands.DeadLetters;
@@ -54,6 +55,13 @@ static class CommandLine
         var root = settings is null ? RootWithoutSettings.Value : CreateRoot(settings);
         // Disable response files, so that an argument may start with @.
         var parsed = root.Parse(commandArgs, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        if (parsed.Errors.Count == 0 && FindUnknownOption(parsed) is { } option)
+        {
+            Console.Error.WriteLine(
+                $"pipeline: unknown option {TerminalText.Escape(option)}. If it is an argument, put -- before it."
+            );
+            return UsageError;
+        }
         var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false };
         invocation.Error = new UsageErrorWriter(invocation.Error, commandArgs);
         // By default, the process exits two seconds after Ctrl-C. The demo needs longer to remove its data.
@@ -64,6 +72,14 @@ static class CommandLine
         );
         return parsed.Errors.Count > 0 ? UsageError : exitCode;
     }
+
+    /// <summary>The parser takes a mistyped option for an argument, such as a folder or a user to erase.</summary>
+    static string? FindUnknownOption(ParseResult parsed) =>
+        parsed
+            .Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash)
+            .Intersect(parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(argument => argument.Tokens))
+            .FirstOrDefault(token => token.Value.StartsWith("--", StringComparison.Ordinal))
+            ?.Value;
 
     static RootCommand CreateRoot(HostSettings settings)
     {

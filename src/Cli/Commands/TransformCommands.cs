@@ -3,7 +3,8 @@ namespace Pipeline.Cli.Commands;
 /// <summary><c>pipeline transforms</c>.</summary>
 static class TransformCommands
 {
-    const int FileBytesMax = 8 << 20;
+    const int FileBytesMax = 8 << 20,
+        StoredEventsShown = 10;
 
     static readonly Argument<string> Name = new("NAME") { Description = "The name of the Python file, without .py" },
         MappedTopic = new("TOPIC") { Description = "The topic's name" };
@@ -15,7 +16,12 @@ static class TransformCommands
         To = new("--to") { Description = "Repair stored events whose own time is before this time" },
         EventId = new("--event-id") { Description = "Repair the stored event with this id" },
         Tenant = new("--tenant") { Description = "The tenant of the events. Default: that of your key" },
-        Limit = new("--limit") { Description = "The most records to try. Default: 1,000 of a file, and otherwise 10" };
+        Limit =
+            new("--limit")
+            {
+                Description =
+                    "The most records to try. Default: 1,000 of a file, 10 of a topic, or 1,000 stored events, of which 10 are shown",
+            };
 
     public static Command Create()
     {
@@ -57,9 +63,11 @@ static class TransformCommands
     {
         var file = parsed.GetValue(RecordFile);
         var isStored = file is null && parsed.GetValue(Topic) is null;
+        // A repair usually changes few of the events, so a small sample would miss them.
+        var isSample = isStored && parsed.GetValue(Limit) is null;
         var query = parsed
             .ToQuery(Topic, From, To, EventId, Tenant, Limit)
-            .Append(new("stored", isStored ? "true" : null));
+            .Concat([new("stored", isStored ? "true" : null), new("limit", isSample ? "1000" : null)]);
         var response = await api.PostAsync(
             $"api/v1/ops/transforms/{Uri.EscapeDataString(parsed.GetValue(Name)!)}/trial",
             query.Where(p => p.Value is not null),
@@ -74,7 +82,7 @@ static class TransformCommands
         if (parsed.GetValue(Listing.Json))
             Listing.Write(response);
         else
-            Write(response, records);
+            Write(response, records, isSample ? records.OrderBy(GetRank).Take(StoredEventsShown) : records);
         return records.Any(r => r!["error"] is not null) ? CommandLine.Failure : CommandLine.Success;
     }
 
@@ -101,11 +109,17 @@ static class TransformCommands
         }
     }
 
-    static void Write(JsonNode response, JsonArray records)
+    /// <summary>Failures come first, and then changes.</summary>
+    static int GetRank(JsonNode? record) =>
+        record!["error"] is not null ? 0
+        : Describe(record) == "unchanged" ? 2
+        : 1;
+
+    static void Write(JsonNode response, JsonArray records, IEnumerable<JsonNode?> shown)
     {
         static void Line(string label, string text) =>
             Console.WriteLine($"  {label, -8}{TerminalText.Escape(text.ReplaceLineEndings(" "))}");
-        foreach (var record in records)
+        foreach (var record in shown)
         {
             var fields = string.Join(", ", record!["changed_fields"]!.AsArray().Select(f => (string?)f));
             Console.WriteLine(TerminalText.Escape($"{record["source"]}: {Describe(record)} {fields}".TrimEnd()));

@@ -130,6 +130,7 @@ public sealed class ScheduleStateTests
             ("misspelled-without-job", Limit("'name':'unknown','each':'user'", "treshold"), "failing", "treshold"),
             ("weekend", Limit($"'name':'friday',{Max}"), "no_data", ""),
             ("never-sent", Limit("'name':'unknown'"), "no_data", ""),
+            ("misspelled-name", Limit("'name':'unknown','each':'user'"), "no_data", "spelling"),
             ("unknown-project", Limit("'metric':'errors','project_id':'unknown'"), "no_data", ""),
             (
                 "little-history",

@@ -57,6 +57,11 @@ public sealed class RepairTests
             "00000000-0000-4000-8000-000000000002"
         );
         Assert.Contains("KeyError at line 2: 'ben'", trial, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "00000000-0000-4000-8000-000000000002: failed",
+            (await hosts.TryRunAsync("transforms", "try", "fix")).Output,
+            StringComparison.Ordinal
+        );
 
         hosts.Folder.Write(
             "fix",

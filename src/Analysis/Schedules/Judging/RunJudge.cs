@@ -47,7 +47,7 @@ sealed class RunJudge(FieldCheck fields, ScheduledRuns runs)
             return findings.FindFault(Subject.Whole) is { } fault
                 ? Verdict.Failure(fault)
                 : new([
-                    new(Subject.Whole, ScheduleState.NoData, "No project, user or group has enough data in the window.")
+                    new(Subject.Whole, ScheduleState.NoData, DescribeNoData(schedule, findings))
                     {
                         Judged = new(due, [], []),
                     },
@@ -69,6 +69,11 @@ sealed class RunJudge(FieldCheck fields, ScheduledRuns runs)
             HasTimeout = hasTimeout,
         };
     }
+
+    static string DescribeNoData(Schedule schedule, FieldFindings findings) =>
+        schedule.Input.Event?.Name is { } name && !findings.HasEvents
+            ? $"No event in the window is named {NearNames.Shown(name)}. If that is unexpected, check its spelling."
+            : "No project, user or group has enough data in the window.";
 
     /// <summary>With <c>each</c>, only subjects with work get a job.</summary>
     async Task<bool> HasWorkAsync(Schedule schedule, DateTime due, CancellationToken cancellationToken)

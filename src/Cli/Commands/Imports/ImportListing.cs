@@ -70,7 +70,12 @@ static class ImportListing
     static IEnumerable<string> DescribeReconciliation(JsonNode reconciliation)
     {
         static string FormatAmounts(JsonNode? work) =>
-            $"{FormatSum([work], "rows")} rows, {FormatSum([work], "hours")} hours, {FormatSum([work], "objects")} objects";
+            string.Join(
+                ", ",
+                from unit in (string[])["row", "hour", "object"]
+                let amount = FormatSum([work], $"{unit}s")
+                select $"{amount} {unit}{(amount == "1" ? "" : "s")}"
+            );
         yield return $"In the file: {FormatAmounts(reconciliation["in_file"])}";
         yield return $"Counted: {FormatAmounts(reconciliation["counted"])}";
         foreach (var part in GetArray(reconciliation, "left_out"))

@@ -27,7 +27,7 @@ static class DiffFormatter
                 + $"{Count("only_live")} exist only in live, and {Count("only_replay")} only in the replay.",
             (long?)diff["differing_tasks"] is > 0 and var tasks ? $"Annotation tasks that differ: {tasks}." : null,
             (long?)diff["pending_tasks"] is > 0 and var pending
-                ? $"Annotation tasks that are still being processed and were not fully compared: {pending}."
+                ? $"Annotation tasks that are still being processed and were not fully compared: {pending}. Run the diff again later to include them."
                 : null,
             (double?)diff["tolerance"] > 0
                 ? $"Values count as equal up to a relative difference of {Listing.Text(diff, "tolerance")}."

@@ -130,8 +130,14 @@ static class ReplayLifecycleCommands
     static async Task<JsonNode> WaitForPointsAsync(IngestApi api, JsonNode live, CancellationToken cancellationToken)
     {
         var reportedError = "";
+        if ((string?)live["points"] is "waiting" or "writing")
+            Console.Error.WriteLine(
+                "pipeline: the revision is live. Its InfluxDB points are rewritten next, which takes minutes per million events, and continues if you press Ctrl-C."
+            );
         while ((string?)live["state"] == "live" && (string?)live["points"] is "waiting" or "writing")
         {
+            if (Listing.Text(live, "points_from") is { Length: > 0 } from)
+                ReplayResource.ShowProgress($"The points are rewritten back to {from}");
             if ((string?)live["error"] is { } error && error != reportedError)
                 Console.Error.WriteLine(
                     $"pipeline: the revision is live, but its InfluxDB points are not rewritten yet: {TerminalText.Escape(reportedError = error)}"

@@ -26,7 +26,7 @@ export const COUNTS = { count: t('result::Count'), distinct_count: t('Different 
 export const STATISTICS = { ...COUNTS, ...FIELD_STATISTICS };
 
 const LONG_BUCKETS = { hour: t('Hourly'), day: t('Daily'), week: t('Weekly'), month: t('Monthly') };
-export const BUCKETS = { minute: t('Every minute'), ...LONG_BUCKETS };
+export const BUCKETS = { minute: t('By minute'), ...LONG_BUCKETS };
 
 export const GROUP_PARAMS = ['group', 'group2', 'group3'];
 

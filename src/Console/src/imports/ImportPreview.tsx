@@ -201,7 +201,7 @@ function Headline({ report, zone }: { report: Report; zone?: string | null }): V
               ? t('The work in this file is already imported.')
               : t('This file has no new work.')
             : isPartial
-              ? t('The file has {work}.', { work: whole })
+              ? t('The file has {work}.', { work: describeWork(in_file) })
               : t('All of it will count.'),
           report.refused > 0 && t('{n, plural, one {# row} other {# rows}} will be rejected.', { n: report.refused }),
         )}

@@ -205,7 +205,7 @@ public sealed class UploadListTests
         var path = Path.GetTempFileName();
         await File.WriteAllTextAsync(path, Hours + "cy,streets,2025-11-03,2\ncy,streets,2025-11-04,lots");
         var preview = await RunAsync(1, "import", path, "--dry-run");
-        Assert.All([first, "12 h", "Counted: 1 rows, 2.00 hours"], text =>
+        Assert.All([first, "12 h", "Counted: 1 row, 2.00 hours"], text =>
             Assert.Contains(text, preview, StringComparison.Ordinal)
         );
         await RunAsync(1, "import", path, "--replace", first, "--encoding", "utf-8");

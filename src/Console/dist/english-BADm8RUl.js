@@ -1,1 +1,0 @@
-import"./base-C38uqm81.js";import{Mt as e}from"./shell-BZedY5_C.js";function t(t){return e(`span`,{lang:`en`,children:t})}export{t};
