@@ -73,7 +73,7 @@ test('a lead imports a sheet, corrects 12 hours to 2 by replacing it, and undoes
   await expect(page.getByLabel('Use Kto as')).toHaveValue('user_id');
   await chooseProject();
   await expect(headline(page)).toHaveText('3 rows, 22.5 hours will count');
-  await expect(dialog.locator('.banner').first()).toContainText(/4 rows, 3 people, 26.5 hours.*row 5: /);
+  await expect(dialog.locator('.banner').first()).toContainText(/has 4 rows, 26.5 hours.*row 5: /);
   await expectRows(page, 'What counts', [
     { Part: 'In the file', Rows: '4', Hours: '26.50' },
     { Part: 'Counts', Rows: '3', Hours: '22.50' },

@@ -186,8 +186,9 @@ function Headline({ report, zone }: { report: Report; zone?: string | null }): V
   const needsAttention = left_out.some(work => work.needs_attention);
   // The warnings have their own box below, and green would contradict it.
   const isFine = report.accepted > 0 && report.warnings.every(({ reason }) => reason === LABELS_OFF);
-  const whole = describeWork({ ...in_file, people: Math.max(people, report.totals.length) });
   const isPartial = (report.accepted > 0 && left_out.length > 0) || !!heldWork(report.reconciliation)[0];
+  // The report doesn't count the people whose rows are all held or left out.
+  const whole = describeWork({ ...in_file, people: isPartial ? 0 : Math.max(people, report.totals.length) });
   const [rejected] = report.refusals;
   return (
     <Banner
@@ -201,7 +202,7 @@ function Headline({ report, zone }: { report: Report; zone?: string | null }): V
               ? t('The work in this file is already imported.')
               : t('This file has no new work.')
             : isPartial
-              ? t('The file has {work}.', { work: describeWork(in_file) })
+              ? t('The file has {work}.', { work: whole })
               : t('All of it will count.'),
           report.refused > 0 && t('{n, plural, one {# row} other {# rows}} will be rejected.', { n: report.refused }),
         )}

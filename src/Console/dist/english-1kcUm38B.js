@@ -1,1 +1,0 @@
-import"./base-DSOndRiO.js";import{Mt as e}from"./shell-BW3k8U4b.js";function t(t){return e(`span`,{lang:`en`,children:t})}export{t};

@@ -1,0 +1,1 @@
+import"./base-DSOndRiO.js";import{Mt as e}from"./shell-B0kamtBZ.js";function t(t){return e(`span`,{lang:`en`,children:t})}export{t};

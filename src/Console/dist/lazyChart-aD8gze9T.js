@@ -1,1 +1,0 @@
-export{t as Chart}from"./Chart-BJRTgtqy.js";
