@@ -84,13 +84,7 @@ static class BackupCommands
         var destination = Path.GetFullPath(parsed.GetValue(Destination)!);
         var isFile = !Directory.Exists(destination) && destination.EndsWith(Extension, StringComparison.Ordinal);
         var folder = isFile ? Path.GetDirectoryName(destination)! : destination;
-        if (OperatingSystem.IsWindows())
-            Directory.CreateDirectory(folder);
-        else
-            Directory.CreateDirectory(
-                folder,
-                UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
-            );
+        PrivateFolder.Create(folder);
         var database = hostDb.Source;
         // Write the erasure list first, to fail early if the folder belongs to another database. The list is written
         // again after the dump.

@@ -194,6 +194,7 @@ public sealed class MirrorTests
         );
         Assert.Equal(2, (await mirror.Hosts.TryRunAsync("mirror", "--jsno")).Code);
         Assert.Equal(2, (await mirror.Hosts.TryRunAsync("erasure", "start", "--yes", "--wiat")).Code);
+        await mirror.Hosts.RunAsync("erasure", "start", "--yes", "--wait", "--", "--id");
         Assert.Contains(
             "as a folder",
             (await mirror.Hosts.TryRunAsync("mirror", file)).Output,

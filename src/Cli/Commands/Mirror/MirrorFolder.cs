@@ -27,14 +27,7 @@ sealed class MirrorFolder : IDisposable
         _path = path;
         try
         {
-            // The files have personal data. A folder that exists keeps its permissions.
-            if (OperatingSystem.IsWindows())
-                Directory.CreateDirectory(path);
-            else
-                Directory.CreateDirectory(
-                    path,
-                    UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
-                );
+            PrivateFolder.Create(path);
         }
         catch (Exception e) when (e is IOException or ArgumentException)
         {
