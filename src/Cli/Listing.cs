@@ -7,9 +7,6 @@ static class Listing
 {
     public static readonly Option<bool> Json = new("--json") { Description = "Print the result as JSON" };
 
-    /// <summary>Users copy these columns into other commands, so they are never wrapped.</summary>
-    static readonly string[] NoWrapColumns = ["id", "position", "fingerprint", "task", "request", "head"];
-
     static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
 
     /// <param name="columns">Each column's heading and JSON field. Use dots for nested fields.</param>
@@ -32,12 +29,8 @@ static class Listing
                 Console.WriteLine(string.Join('\t', row));
             return;
         }
-        var table = new Table().Border(TableBorder.Simple);
-        foreach (var (heading, _) in columns)
-            table.AddColumn(new TableColumn(new Text(heading)) { NoWrap = NoWrapColumns.Contains(heading) });
-        foreach (var row in cells)
-            table.AddRow(row.Select(t => new Text(t)));
-        AnsiConsole.Write(table);
+        string[] headings = [.. columns.Select(c => c.Head)];
+        AnsiConsole.Write(TerminalTable.Arrange(headings, cells, AnsiConsole.Profile.Width));
     }
 
     public static void Write(JsonNode json) => Console.WriteLine(json.ToJsonString(Indented));
