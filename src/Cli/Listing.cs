@@ -29,8 +29,7 @@ static class Listing
                 Console.WriteLine(string.Join('\t', row));
             return;
         }
-        string[] headings = [.. columns.Select(c => c.Head)];
-        AnsiConsole.Write(TerminalTable.Arrange(headings, cells, AnsiConsole.Profile.Width));
+        TerminalTable.Write(AnsiConsole.Console, [.. columns.Select(c => c.Head)], cells);
     }
 
     public static void Write(JsonNode json) => Console.WriteLine(json.ToJsonString(Indented));

@@ -233,10 +233,15 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
         using var response = await ReceiveAsync(
             _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
         );
-        await EnsureSuccessAsync(request, response, cancellationToken);
-        var (body, buffer) = (await response.Content.ReadAsStreamAsync(cancellationToken), new byte[64 << 10]);
+        var (body, buffer) = (await ReceiveAsync(OpenBodyAsync()), new byte[64 << 10]);
         while (await ReceiveAsync(body.ReadAsync(buffer, cancellationToken).AsTask()) is > 0 and var count)
             await output.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
+
+        async Task<Stream> OpenBodyAsync()
+        {
+            await EnsureSuccessAsync(request, response, cancellationToken);
+            return await response.Content.ReadAsStreamAsync(cancellationToken);
+        }
 
         async Task<T> ReceiveAsync<T>(Task<T> receive)
         {

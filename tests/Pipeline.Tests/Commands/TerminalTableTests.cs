@@ -23,40 +23,44 @@ public sealed class TerminalTableTests
     [Theory]
     [InlineData(58)]
     [InlineData(48)]
-    public void A_table_that_is_too_wide_loses_its_empty_columns(int width) =>
+    public void A_table_that_is_too_wide_only_names_its_empty_columns(int width) =>
         Assert.Equal(
-            ["name state error", "longer-durations running [red]stalled[/]", "first live"],
+            ["name state error", "longer-durations running [red]stalled[/]", "first live", "Empty: replaced"],
             Render(Headings, Rows, width)
         );
 
     [Fact]
     public void A_table_that_is_still_too_wide_has_one_value_per_line() =>
         Assert.Equal(
-            ["name longer-durations", "state running", "error [red]stalled[/]", "name first", "state live"],
+            [
+                "name longer-durations",
+                "state running",
+                "error [red]stalled[/]",
+                "name first",
+                "state live",
+                "error",
+                "Empty: replaced",
+            ],
             Render(Headings, Rows, width: 47)
         );
 
     [Fact]
-    public void Headings_that_do_not_fit_are_left_out_if_there_are_no_rows()
-    {
-        Assert.Equal(["name state replaced error"], Render(Headings, [], width: 80));
-        Assert.Equal(["No rows."], Render(Headings, [], width: 20));
-    }
+    public void A_table_without_rows_says_so() => Assert.Equal(["None."], Render(Headings, [], width: 80));
 
     [Fact]
-    public void An_id_stays_in_one_piece()
+    public void Ids_and_short_words_stay_in_one_piece_at_every_width()
     {
-        var id = Guid.NewGuid().ToString();
-        for (var width = 50; width < 100; width++)
-            Assert.Contains(
-                Render(
-                    ["id", "reason"],
-                    [
-                        [id, "the event has no unambiguously formatted timestamp"],
-                    ],
-                    width
-                ),
-                line => line.Contains(id, StringComparison.Ordinal)
+        string[] row =
+        [
+            Guid.Empty.ToString(),
+            "efficiency.events",
+            "the event has no time that can be read in only one way",
+            "7",
+        ];
+        for (var width = 10; width < 140; width++)
+            Assert.Superset(
+                row.SelectMany(cell => cell.Split(' ')).ToHashSet(),
+                Render(["id", "topic", "reason", "n"], [row], width).SelectMany(line => line.Split(' ')).ToHashSet()
             );
     }
 
@@ -73,12 +77,12 @@ public sealed class TerminalTableTests
             }
         );
         console.Profile.Width = width;
-        console.Write(TerminalTable.Arrange(headings, rows, width));
+        TerminalTable.Write(console, headings, rows);
         return
         [
             .. text.ToString()
                 .Split('\n')
-                .Where(line => line.Any(char.IsLetter))
+                .Where(line => line.Any(char.IsLetterOrDigit))
                 .Select(line => string.Join(' ', line.Split([' ', '|', '\r'], StringSplitOptions.RemoveEmptyEntries))),
         ];
     }

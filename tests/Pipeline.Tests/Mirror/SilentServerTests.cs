@@ -12,9 +12,10 @@ public sealed class SilentServerTests
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_download_fails_if_the_server_goes_silent(bool startsBody)
+    [InlineData(null)]
+    [InlineData(StatusCodes.Status200OK)]
+    [InlineData(StatusCodes.Status502BadGateway)]
+    public async Task A_download_fails_if_the_server_goes_silent(int? statusSent)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
@@ -23,15 +24,19 @@ public sealed class SilentServerTests
         var testEnded = new TaskCompletionSource();
         server.MapGet("/day", async (HttpResponse response) =>
         {
-            if (startsBody)
-                await response.WriteAsync("PAR1", Cancellation);
+            if (statusSent is { } status)
+            {
+                response.StatusCode = status;
+                await response.WriteAsync("the start of the body", Cancellation);
+            }
             await testEnded.Task;
         });
         await server.StartAsync(Cancellation);
         using var api = new IngestApi(new Uri(server.Urls.Single()), key: null, "--url");
 
         var failure = await Record.ExceptionAsync(() =>
-            api.DownloadAsync("day", Stream.Null, TimeSpan.FromSeconds(1), Cancellation)
+            api.DownloadAsync("day", Stream.Null, TimeSpan.FromSeconds(2), Cancellation)
+                .WaitAsync(TimeSpan.FromMinutes(2), Cancellation)
         );
         testEnded.SetResult();
 

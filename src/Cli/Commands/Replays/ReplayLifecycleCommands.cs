@@ -132,7 +132,7 @@ static class ReplayLifecycleCommands
         var reportedError = "";
         if ((string?)live["points"] is "waiting" or "writing")
             Console.Error.WriteLine(
-                "pipeline: the revision is live. The rewrite of its InfluxDB points starts in about a minute, takes minutes per million events, and continues if you press Ctrl-C."
+                "pipeline: the revision is live. The rewrite of its InfluxDB points starts about a minute after the promotion, takes minutes per million events, and continues if you press Ctrl-C."
             );
         while ((string?)live["state"] == "live" && (string?)live["points"] is "waiting" or "writing")
         {
