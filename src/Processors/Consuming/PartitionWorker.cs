@@ -33,6 +33,9 @@ sealed class PartitionWorker(
     /// <summary>Whether the processor has handled a batch on its own since the last periodic check was due.</summary>
     bool _hasProcessedAlone;
 
+    /// <summary>On a busy machine, the shutdown can abort a batch before the poll thread has stopped its worker.</summary>
+    bool IsStopping => _stopping.IsCancellationRequested || settings.AbortToken.IsCancellationRequested;
+
     public TopicPartition Partition => partition;
 
     public PartitionQueue Queue { get; } =
@@ -125,7 +128,7 @@ sealed class PartitionWorker(
     async Task RunWithRetriesAsync()
     {
         var failures = 0;
-        while (!_stopping.IsCancellationRequested)
+        while (!IsStopping)
         {
             try
             {
@@ -142,7 +145,7 @@ sealed class PartitionWorker(
                 source.Start(this, NextOffset);
                 await ProcessBatchesAsync(() => failures = 0);
             }
-            catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+            catch (OperationCanceledException) when (IsStopping)
             {
                 break;
             }
@@ -202,7 +205,7 @@ sealed class PartitionWorker(
                 if (settings.IsPaused(partition))
                     continue;
             }
-            catch (OperationCanceledException) when (!_stopping.IsCancellationRequested)
+            catch (OperationCanceledException) when (!IsStopping)
             {
                 return true;
             }

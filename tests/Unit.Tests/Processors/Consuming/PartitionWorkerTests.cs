@@ -57,6 +57,48 @@ public sealed class PartitionWorkerTests
     }
 
     [Fact]
+    public async Task A_batch_that_the_shutdown_aborts_before_the_worker_is_stopped_is_not_a_fatal_error()
+    {
+        await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
+        using var abort = new CancellationTokenSource();
+        var (processor, errors) = (new HangingProcessor(), new List<Exception>());
+        var settings = Settings(services, errors.Add) with { AbortToken = abort.Token };
+        var worker = new PartitionWorker(new TopicPartition("t", 0), processor, new FixedRecordSource(1), settings);
+        worker.Start();
+        await Until.TrueAsync("the batch has started", TimeSpan.FromSeconds(10), () => processor.HasBatch);
+
+        await abort.CancelAsync();
+        await Until.TrueAsync("the worker has ended", TimeSpan.FromSeconds(10), () => processor.IsDisposed);
+        await worker.StopAsync();
+
+        Assert.Empty(errors);
+    }
+
+    sealed class HangingProcessor : IPartitionProcessor
+    {
+        public bool HasBatch { get; private set; }
+
+        public bool IsDisposed { get; private set; }
+
+        public PartitionCounts Counts => PartitionCounts.None;
+
+        public Task<long> AcquireAsync(CancellationToken cancellationToken) => Task.FromResult(0L);
+
+        public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken)
+        {
+            HasBatch = true;
+            await Task.Delay(Timeout.Infinite, cancellationToken);
+            return batch.Next;
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            IsDisposed = true;
+            return ValueTask.CompletedTask;
+        }
+    }
+
+    [Fact]
     public async Task Records_wait_for_the_offset_limit_and_a_stalled_limit_reacquires_the_partition()
     {
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
