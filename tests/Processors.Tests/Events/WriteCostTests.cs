@@ -30,9 +30,8 @@ public sealed class WriteCostTests
         for (var i = 0; i < 3; i++)
             runs.Add(await StoreAndFollowAsync(server));
 
-        // Empty buffer pools and code that isn't optimized yet add to some runs. A real cost is in all of them.
-        var storing = runs.Select(run => run.Storing).MinBy(cost => cost.AllocatedBytes)!;
-        var following = runs.Select(run => run.Following).MinBy(cost => cost.AllocatedBytes)!;
+        var storing = Combine([.. runs.Select(run => run.Storing)]);
+        var following = Combine([.. runs.Select(run => run.Following)]);
         Assert.Multiple(
             () => AssertWithin("Storing", storing, new Cost(AllocatedBytes: 3250, WalBytes: 890, Statements: 0.0125)),
             () =>
@@ -43,6 +42,10 @@ public sealed class WriteCostTests
                 )
         );
     }
+
+    /// <summary>Empty buffer pools and unoptimized code add allocations to some runs. The other limits apply to all.</summary>
+    static Cost Combine(Cost[] runs) =>
+        new(runs.Min(run => run.AllocatedBytes), runs.Max(run => run.WalBytes), runs.Max(run => run.Statements));
 
     static async Task<(Cost Storing, Cost Following)> StoreAndFollowAsync(OwnPostgres server)
     {
