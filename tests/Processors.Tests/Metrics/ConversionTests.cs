@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Pipeline.Oracle;
 using Pipeline.Support;
 
@@ -12,7 +13,7 @@ public sealed class ConversionTests
     /// The earlier rules: only a create adds an object, and a delete subtracts it even if it was never added.
     /// </summary>
     const string ApplyOldRules = """
-        WITH old AS (UPDATE rev_1.objects SET rules = NULL WHERE hashtext(object_id) % 4 <> 0 RETURNING *), differing AS (
+        WITH old AS (UPDATE rev_1.objects SET rules = NULL WHERE object_id LIKE 'only %' OR hashtext(object_id) % 4 <> 0 RETURNING *), differing AS (
             SELECT tenant, project_id, created AS at, 1 AS n FROM old WHERE created IS NOT NULL AND (created).event_id <> (completed).event_id
             UNION ALL SELECT tenant, project_id, completed, -1 FROM old WHERE completed IS NOT NULL AND (created).event_id IS DISTINCT FROM (completed).event_id
             UNION ALL SELECT tenant, project_id, deleted, -1 FROM old WHERE deleted IS NOT NULL AND completed IS NULL)
@@ -29,15 +30,23 @@ public sealed class ConversionTests
     public async Task Objects_that_were_counted_by_the_earlier_rules_are_recounted(int seed)
     {
         var random = new Random(seed);
-        var trace = Traces.Of(seed);
+        var generated = Traces.Of(seed);
+        // The earlier rules miscount these two objects. A generated trace may have no such object.
+        List<TraceEvent> trace =
+        [
+            Only("complete", generated[0].ReceivedAt),
+            Only("delete", generated[1].ReceivedAt),
+            .. generated,
+        ];
         await using var store = await MetricsStore.CreateAsync();
         var half = trace.Count / 2;
         await store.WriteAsync([.. trace.Take(half)], _ => random.Next(Partitions), () => random.Next(1, 60));
         await store.RollUpAsync(DateTime.UtcNow);
         await store.Database.StoreAsEarlierReleaseAsync(ApplyOldRules);
-        Assert.NotEqual(
-            0,
-            await store.Database.ValueAsync<long>("SELECT count(*) FROM rev_1.activity WHERE log_id = 0")
+        Assert.InRange(
+            await store.Database.ValueAsync<long>("SELECT count(*) FROM rev_1.activity WHERE log_id = 0"),
+            2,
+            long.MaxValue
         );
 
         await store.Database.UpgradeAsync();
@@ -89,4 +98,26 @@ public sealed class ConversionTests
         Assert.Equal(["rev_1/review_buckets"], await store.Database.UpgradeAsync());
         Assert.Empty(await store.Database.UpgradeAsync());
     }
+
+    /// <summary>The only event of its object.</summary>
+    static TraceEvent Only(string type, DateTimeOffset at) =>
+        new(
+            new JsonObject
+            {
+                ["event_id"] = Guid.NewGuid(),
+                ["event_type"] = "annotation",
+                ["timestamp"] = at,
+                ["user_id"] = "anna",
+                ["project_id"] = "p",
+                ["data"] = new JsonObject
+                {
+                    ["type"] = type,
+                    ["annotationType"] = "box",
+                    ["duration"] = 1000,
+                    ["success"] = true,
+                    ["objectId"] = $"only {type}",
+                },
+            }.ToJsonString(),
+            at
+        );
 }
