@@ -171,6 +171,9 @@ public sealed class PayInvariantTests
             $"id,user,project,objects,{(hasClock ? "start,end" : "date,hours")}{string.Concat(lines)}",
             "time_zone=UTC&id=id"
         );
+        // A row that is far from the other three is held as a stray date, until a lead counts it.
+        var decision = await _team.OkAsync("POST", $"imports/{id}/uncounted/count");
+        CurrentTest.Log($"counted {decision["counted"]} held rows");
         _model.Works.AddRange(rows.Select(row => row with { Import = id }));
     }
 
