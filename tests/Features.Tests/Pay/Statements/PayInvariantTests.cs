@@ -167,9 +167,10 @@ public sealed class PayInvariantTests
             $"\nrow-{_model.Works.Count}-{row.User},{row.User},{row.Project},0,"
             + (hasClock ? $"{row.At:s},{row.At.AddSeconds(row.Seconds):s}" : $"2025-10-01,{row.Seconds / 3600m}")
         );
+        // Without keep_both, a file is refused if it repeats the hours of an earlier one for other projects.
         var id = await _team.ImportAsync(
             $"id,user,project,objects,{(hasClock ? "start,end" : "date,hours")}{string.Concat(lines)}",
-            "time_zone=UTC&id=id"
+            "time_zone=UTC&id=id&keep_both=true"
         );
         // A row that is far from the other three is held as a stray date, until a lead counts it.
         var decision = await _team.OkAsync("POST", $"imports/{id}/uncounted/count");
