@@ -1,4 +1,4 @@
-using System.Text.Json.Nodes;
+using Pipeline.Helpers.Samples;
 using Pipeline.Oracle;
 using Pipeline.Support;
 
@@ -34,8 +34,8 @@ public sealed class ConversionTests
         // The earlier rules miscount these two objects. A generated trace may have no such object.
         List<TraceEvent> trace =
         [
-            Only("complete", generated[0].ReceivedAt),
-            Only("delete", generated[1].ReceivedAt),
+            Raw.Annotation($"{generated[0].ReceivedAt:O}", "complete", on: "only completed"),
+            Raw.Annotation($"{generated[1].ReceivedAt:O}", "delete", on: "only deleted"),
             .. generated,
         ];
         await using var store = await MetricsStore.CreateAsync();
@@ -98,26 +98,4 @@ public sealed class ConversionTests
         Assert.Equal(["rev_1/review_buckets"], await store.Database.UpgradeAsync());
         Assert.Empty(await store.Database.UpgradeAsync());
     }
-
-    /// <summary>The only event of its object.</summary>
-    static TraceEvent Only(string type, DateTimeOffset at) =>
-        new(
-            new JsonObject
-            {
-                ["event_id"] = Guid.NewGuid(),
-                ["event_type"] = "annotation",
-                ["timestamp"] = at,
-                ["user_id"] = "anna",
-                ["project_id"] = "p",
-                ["data"] = new JsonObject
-                {
-                    ["type"] = type,
-                    ["annotationType"] = "box",
-                    ["duration"] = 1000,
-                    ["success"] = true,
-                    ["objectId"] = $"only {type}",
-                },
-            }.ToJsonString(),
-            at
-        );
 }
